@@ -39,15 +39,19 @@ interface Strike {
   readonly strength: number;
 }
 
-const each = (at: readonly number[], work: (at: number) => Promise<unknown>): Promise<unknown> =>
-  Promise.all(at.map(work));
+/** Fails only when all work has ended: a member that started after the cleanup would keep the run alive. */
+async function each(at: readonly number[], work: (at: number) => Promise<unknown>): Promise<void> {
+  for (const end of await Promise.allSettled(at.map(work)))
+    if (end.status === "rejected") throw end.reason;
+}
 
 const inflicted: Readonly<Record<FaultKind, (strike: Strike) => Promise<unknown>>> = {
   "stopped process": ({ members: { cluster }, at, forMs }) =>
     each(at, async (one) => {
-      const pid = cluster.member(one).process?.pid ?? -1;
-      process.kill(pid, "SIGSTOP");
-      await delay(forMs).finally(() => process.kill(pid, "SIGCONT"));
+      const server = cluster.member(one).process;
+      await server?.pause();
+      await delay(forMs);
+      server?.resume();
     }),
   "killed process": ({ members: { cluster }, at, forMs }) =>
     each(at, async (one) => {
@@ -123,10 +127,11 @@ async function blowStorm({ members, forMs, strength }: Strike): Promise<void> {
   const storm: Storm = { ...members.access(), clients };
   const program = join(import.meta.dirname, "storm.ts");
   const child = spawn(process.execPath, [program], { stdio: ["pipe", "ignore", "inherit"] });
+  const exited = once(child, "exit");
   child.stdin?.end(JSON.stringify(storm));
   await delay(STORM_START_MS + forMs);
   child.kill("SIGKILL");
-  await once(child, "exit");
+  await exited;
 }
 
 /** A member forgets what it had promised. The others have to know all of it before it comes back. */

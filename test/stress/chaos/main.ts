@@ -67,5 +67,6 @@ try {
 } catch (error) {
   console.error(error);
   console.error(`chaos: a violation with seed ${seed}, after these faults:\n${story.join("\n")}`);
-  process.exitCode = 1;
+  // Work that has missed its deadline would keep the process alive.
+  process.stderr.write("", () => process.exit(1));
 }

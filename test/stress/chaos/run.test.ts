@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { ownServer } from "../../integration/e2e/members.ts";
+import { orLeftOut } from "../../support/harness/left-out.ts";
+import { mayMount } from "../../support/harness/small-disk.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
 import { runChaos } from "./run.ts";
 
 /** Members start twice, also on a busy machine. */
@@ -22,3 +25,25 @@ test("three members keep their promises when their leader is killed and comes ba
   expect(lines.join()).toContain("the leader");
   expect(tally.operations).toBeGreaterThan(0);
 });
+
+test.runIf(orLeftOut(mayMount, "a power failure needs root and loop devices"))(
+  "a run whose quorum does not return ends with the cause",
+  async () => {
+    // A failed run keeps its directory.
+    vi.stubEnv("TMPDIR", tempDir());
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const startsOnce = () => ({
+      name: "etcdx",
+      words: ["sh", "-c", 'mkdir "$0/started" && exec "$@"', tempDir(), ...ownServer().words],
+    });
+    const run = runChaos({
+      seed: 3,
+      minutes: 1,
+      commands: [startsOnce(), startsOnce(), startsOnce()],
+      kinds: ["power failure"],
+      signal: new AbortController().signal,
+      say: () => {},
+    });
+    await expect(run).rejects.toThrow("etcdx did not start");
+  },
+);

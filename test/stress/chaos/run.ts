@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { within } from "../../../src/client/deadline.ts";
 import type { Etcd } from "../../../src/library/client.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import type { ServerCommand } from "../../support/harness/server-command.ts";
@@ -22,7 +23,7 @@ import { checkRestores, onlyTimeline } from "./restores.ts";
 import { tryDoors } from "./rights.ts";
 import type { Stage } from "./stage.ts";
 import { Tally } from "./tally.ts";
-import { Violation } from "./violation.ts";
+import { requireEnd, Violation } from "./violation.ts";
 import { watchAll } from "./watchers.ts";
 
 export interface ChaosOptions {
@@ -46,6 +47,8 @@ const BUCKET_FAULTS = ["hung bucket", "failing bucket", "shared bucket"] as cons
 /** Each restore from a bucket downloads all of its segments. */
 const RESTORES = { withoutBucket: 50, withBucket: 8 };
 const SETTLE_MS_MAX = 30_000;
+/** A fault may start each of five members in turn, and a start may take a minute. */
+const PHASE_MS_MAX = 6 * 60_000;
 const LOOK_PAUSE_MS = 50;
 /** A compaction keeps this many revisions for watchers that connect anew. */
 const KEPT_REVISIONS = 200;
@@ -165,14 +168,23 @@ class Run {
     try {
       await Promise.race([faults, load, watching]);
       this.#end.abort();
-      await Promise.race([load, watching]);
-      await Promise.race([this.#settle(), watching]);
+      await requireEnd("the last calls", PHASE_MS_MAX, Promise.race([load, watching]));
+      await requireEnd(
+        "the last checks",
+        PHASE_MS_MAX,
+        Promise.race([this.#settle(stage.connect()), watching]),
+      );
       return this.#tally;
+    } catch (error) {
+      // The cleanup can be slow, or fail itself.
+      this.#options.say(`the run has failed: ${String(error).split("\n")[0]}`);
+      throw error;
     } finally {
       this.#end.abort();
-      // A fault under way has to end, or the member could not.
-      await Promise.allSettled([faults, load]);
+      // Without a quorum, a call without a deadline ends only with its client.
       for (const etcd of this.#clients) etcd.close();
+      // A frozen disk has to thaw before its member can exit.
+      await Promise.allSettled([faults, within(SETTLE_MS_MAX, {}, load)]);
     }
   }
 
@@ -184,7 +196,9 @@ class Run {
       const leader = await members.leader();
       for (const fault of round) this.#tell(fault, leader);
       this.#tally.begin();
-      const ends = await Promise.allSettled(round.map((fault) => inflict(members, fault, leader)));
+      const ends = await Promise.allSettled(
+        round.map((fault) => requireEnd(fault.kind, PHASE_MS_MAX, inflict(members, fault, leader))),
+      );
       for (const end of ends) if (end.status === "rejected") throw end.reason;
       await members.checkAll();
       const happened = round.filter((_, at) => ends[at]?.status === "fulfilled" && ends[at].value);
@@ -212,14 +226,12 @@ class Run {
   }
 
   /** Without load and faults: all watchers see the end, and all leases end. */
-  async #settle(): Promise<void> {
-    const etcd = this.#members.connect();
+  async #settle(etcd: Etcd): Promise<void> {
     const last = await etcd.put("last", "", { timeoutMs: SETTLE_MS_MAX });
     await this.#until("watcher sees the last change", async () => this.log.seenByAll >= last);
     this.log.checkAnswered();
     await this.#until("lease ends", async () => (await etcd.count({ prefix: "lease/" })) === 0);
     await this.#members.checkAll();
-    etcd.close();
   }
 
   async #until(what: string, look: () => Promise<boolean>): Promise<void> {
