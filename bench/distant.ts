@@ -87,7 +87,11 @@ async function startSubject(
   ];
   const directory = newDirectory(parentDir, cleanup);
   const commands = [command, command, command];
-  const cluster = await TestCluster.start(commands, directory, { prepare, argsOf });
+  const cluster = await TestCluster.start(commands, directory, {
+    hasDefaultTimeouts: true,
+    prepare,
+    argsOf,
+  });
   cleanup.defer(() => cluster.dispose());
   const endpoints = cluster.endpoints.map((endpoint) => `http://${endpoint}`);
   const load = await startGoLoad([`-endpoints=${endpoints}`, `-nodes=${nodes}`], cleanup);

@@ -54,7 +54,9 @@ export class Plane {
     cleanup: AsyncDisposableStack,
   ): Promise<Plane> {
     const directory = newDirectory(parentDir, cleanup);
-    const cluster = await TestCluster.start([command, command, command], directory);
+    const cluster = await TestCluster.start([command, command, command], directory, {
+      hasDefaultTimeouts: true,
+    });
     cleanup.defer(() => cluster.dispose());
     const urls = cluster.endpoints.map((endpoint) => `http://${endpoint}`);
     return new Plane(

@@ -42,6 +42,7 @@ export class LoadedCluster {
     const commands = Array.from({ length: plan.members }, () => command);
     const args = [`--quota-backend-bytes=${QUOTA_BYTES}`];
     const cluster = await TestCluster.start(commands, directory, {
+      hasDefaultTimeouts: true,
       args,
       ...(security && { security }),
     });

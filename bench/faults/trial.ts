@@ -81,6 +81,7 @@ async function trial(order: TrialOrder, cleanup: AsyncDisposableStack): Promise<
     return { kind: "skipped", reason: String(error) };
   }
   const cluster = await TestCluster.start(Array(MEMBERS).fill(server), directory, {
+    hasDefaultTimeouts: true,
     argsOf: (at) => fault.argsOf?.(at) ?? [],
     prepare: async (members) => fault.beforeStart?.(members),
   });

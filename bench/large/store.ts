@@ -64,7 +64,10 @@ export class LargeStore {
       command.words.some((word) => word.startsWith(`${flag.split("=")[0]}=`));
     const flags = [...FLAGS, ...(isEtcdx(command) ? ETCDX_FLAGS : [])];
     const args = flags.filter((flag) => !isGiven(flag));
-    const cluster = await TestCluster.start([command], directory, { args });
+    const cluster = await TestCluster.start([command], directory, {
+      hasDefaultTimeouts: true,
+      args,
+    });
     cleanup.defer(() => cluster.dispose());
     const client = await LargeClient.start(gigabytes * 1e9, options.scale, cleanup);
     return new LargeStore(context, directory, cluster, client);

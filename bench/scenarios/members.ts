@@ -24,7 +24,10 @@ export async function startThree(
   { command, directory, cleanup }: ScenarioContext,
   options?: ClusterOptions,
 ) {
-  const cluster = await TestCluster.start([command, command, command], directory, options);
+  const cluster = await TestCluster.start([command, command, command], directory, {
+    hasDefaultTimeouts: true,
+    ...options,
+  });
   cleanup.defer(() => cluster.dispose());
   return cluster;
 }

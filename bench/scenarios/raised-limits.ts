@@ -176,7 +176,10 @@ async function cpuMillis(limit: RaisedLimit, context: ScenarioContext): Promise<
   const directory = join(context.directory, String(LIMITS.indexOf(limit)));
   mkdirSync(directory);
   const commands = Array(limit.members ?? 1).fill(context.command);
-  const cluster = await TestCluster.start(commands, directory, { args: limit.flags });
+  const cluster = await TestCluster.start(commands, directory, {
+    hasDefaultTimeouts: true,
+    args: limit.flags,
+  });
   cleanup.defer(() => cluster.dispose());
   await cluster.lead(0);
   const sizes = { sendBytesMax: MESSAGE_BYTES_MAX, receiveBytesMax: MESSAGE_BYTES_MAX };

@@ -68,7 +68,7 @@ test.for(sides)(
   "a leader that is $side is killed, and another leads on",
   { timeout: TIMEOUT_MS },
   async ({ leader }) => {
-    const cluster = await startCluster(mixed);
+    const cluster = await startCluster(mixed, { hasDefaultTimeouts: true });
     await cluster.lead(leader);
     const load = new ClusterLoad(cluster.endpoints, LANES);
     await writeSome(cluster, load, 500);
@@ -84,7 +84,7 @@ test.for(sides)(
   "a leader that is $side is stopped for a while, and another leads on",
   { timeout: TIMEOUT_MS },
   async ({ leader }) => {
-    const cluster = await startCluster(mixed);
+    const cluster = await startCluster(mixed, { hasDefaultTimeouts: true });
     await cluster.lead(leader);
     const awake = cluster.endpoints.filter((_, at) => at !== leader);
     const load = new ClusterLoad(awake, LANES);
@@ -102,7 +102,7 @@ test.for(sides)(
   "a leader that is $side is cut off, and serves no outdated reads",
   { timeout: TIMEOUT_MS },
   async ({ leader }) => {
-    const cluster = await startCluster(mixed, { isGated: true });
+    const cluster = await startCluster(mixed, { isGated: true, hasDefaultTimeouts: true });
     await cluster.lead(leader);
     const key = new TextEncoder().encode("load/0/0");
     const others = cluster.endpoints.filter((_, at) => at !== leader);

@@ -54,12 +54,7 @@ const topCode = async (endpoints: readonly string[]) =>
   (await runOwn(ctlProgram, ["top", "--once", `--endpoints=${endpoints}`])).code;
 
 async function start(server: ServerCommand, count: number, options: ClusterOptions = {}) {
-  // A pause of a busy machine must not cause an election.
-  const args = ["--election-timeout=5000", ...(options.args ?? [])];
-  const cluster = await TestCluster.start(Array(count).fill(server), tempDir(), {
-    ...options,
-    args,
-  });
+  const cluster = await TestCluster.start(Array(count).fill(server), tempDir(), options);
   onTestFinished(() => cluster.dispose());
   return cluster;
 }

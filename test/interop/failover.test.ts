@@ -41,7 +41,11 @@ async function start(commands: readonly ServerCommand[], options?: ClusterOption
     ? []
     : ["--warning-apply-duration=10s", "--warning-unary-request-duration=10s"];
   const args = ["--log-level=info", ...quiet, ...(options?.args ?? [])];
-  const cluster = await TestCluster.start(commands, tempDir(), { ...options, args });
+  const cluster = await TestCluster.start(commands, tempDir(), {
+    hasDefaultTimeouts: true,
+    ...options,
+    args,
+  });
   onTestFinished(() => cluster.dispose());
   return cluster;
 }

@@ -6,8 +6,6 @@ import { type ClusterLoad, type LoadResult, missingKeys } from "../support/harne
 import type { ServerCommand } from "../support/harness/server-command.ts";
 import { runEtcdx } from "./etcdx-process.ts";
 
-/** The longest time without any write: an election, plus a margin for a busy machine. */
-const GAP_MS_MAX = 10_000;
 const UNAVAILABLE = 14;
 
 /** Starts the other program on the member's own directory. */
@@ -38,10 +36,16 @@ export async function giveBack(
   await cluster.run(at);
 }
 
-/** Resolves when this many more puts have succeeded. */
-export function writeSome(cluster: TestCluster, load: ClusterLoad, puts: number): Promise<boolean> {
-  const enough = load.puts + puts;
-  return cluster.until("writes", async () => load.puts >= enough || undefined);
+/** Resolves when this many more puts have succeeded, at any rate. Throws if writes stop. */
+export async function writeSome(
+  cluster: TestCluster,
+  load: ClusterLoad,
+  puts: number,
+): Promise<void> {
+  for (const enough = load.puts + puts; load.puts < enough; ) {
+    const before = load.puts;
+    await cluster.until("writes", async () => load.puts > before || undefined);
+  }
 }
 
 /**
@@ -57,10 +61,5 @@ export async function problemsOf(cluster: TestCluster, result: LoadResult): Prom
     }),
   );
   const codes = [...result.failures.keys()].filter((code) => code !== UNAVAILABLE);
-  const gapMs = Math.round(result.longestGapMs);
-  return [
-    ...missing.flat(),
-    ...codes.map((code) => `puts failed with code ${code}`),
-    ...(gapMs < GAP_MS_MAX ? [] : [`nothing was written for ${gapMs} ms`]),
-  ];
+  return [...missing.flat(), ...codes.map((code) => `puts failed with code ${code}`)];
 }

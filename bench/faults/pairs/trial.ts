@@ -159,6 +159,7 @@ export async function scheduleTrial(
     return { kind: "skipped", reason: String(error) };
   }
   const cluster = await TestCluster.start(Array(MEMBERS.length).fill(server), directory, {
+    hasDefaultTimeouts: true,
     args: [
       `--snapshot-count=${SNAPSHOT_COUNT}`,
       `--snapshot-catchup-entries=${schedule.catchupEntries}`,

@@ -84,7 +84,9 @@ test.runIf(orLeftOut(isThorough, "the library's chaos test takes a minute"))(
   async () => {
     const command = etcdxCommand();
     if (command === undefined) throw new Error("not built: node scripts/build.ts");
-    const cluster = await TestCluster.start([command, command, command], tempDir());
+    const cluster = await TestCluster.start([command, command, command], tempDir(), {
+      hasDefaultTimeouts: true,
+    });
     onTestFinished(() => cluster.dispose());
     const relays = await Promise.all(cluster.endpoints.map((each) => TcpRelay.open(each)));
     for (const relay of relays) onTestFinished(() => relay[Symbol.dispose]());

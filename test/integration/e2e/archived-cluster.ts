@@ -18,14 +18,8 @@ export async function archivedCluster(...flags: readonly string[]) {
   const auditLog = (at: number): string => join(parent, `audit${at}.log`);
   const command = asShipped(etcdxCommand());
   const cluster = await TestCluster.start([command, command, command], parent, {
-    // Retention must not delete a test's target, and a busy machine must cause no election.
-    args: [
-      "--archive",
-      "--archive-interval=100ms",
-      "--backup-keep=1000",
-      "--election-timeout=3000",
-      ...flags,
-    ],
+    // Retention must not delete a test's target.
+    args: ["--archive", "--archive-interval=100ms", "--backup-keep=1000", ...flags],
     argsOf: (at) => [`--backup-dir=${backups(at)}`, `--audit-log=${auditLog(at)}`],
   });
   onTestFinished(() => cluster.dispose());

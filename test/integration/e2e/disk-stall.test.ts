@@ -88,7 +88,7 @@ async function afterCreated(responses: AsyncIterator<WatchResponse>): Promise<Wa
 /** Three members, of which `stall` stops and restarts the WAL of the first. */
 async function stallingCluster(leader: number, args: string[] = []) {
   const commands = [faultyServer("stall:.wal"), ownServer(), ownServer()];
-  const cluster = await TestCluster.start(commands, tempDir(), { args });
+  const cluster = await TestCluster.start(commands, tempDir(), { hasDefaultTimeouts: true, args });
   onTestFinished(() => cluster.dispose());
   await cluster.lead(leader);
   const server = cluster.member(0).process;

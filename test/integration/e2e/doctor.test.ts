@@ -43,7 +43,9 @@ test("a report has no secret, writes nothing, and is the same from its bundle", 
 });
 
 test("it names a hung member, and the way out without a quorum", async () => {
-  const cluster = await TestCluster.start([ownServer(), ownServer(), ownServer()], tempDir());
+  const cluster = await TestCluster.start([ownServer(), ownServer(), ownServer()], tempDir(), {
+    hasDefaultTimeouts: true,
+  });
   onTestFinished(() => cluster.dispose());
   await cluster.lead(0);
   await cluster.member(1).process?.pause();

@@ -15,8 +15,7 @@ test.each([
   { flags: ["--early-election=false", "--repeat-lost-writes=false"], count: 0 },
 ])("a write is on its way to a leader that is killed, with $flags", async ({ flags, count }) => {
   const command = calledEtcd(etcdxCommand());
-  // The leader is paused for a moment, which must not start an election.
-  const args = ["--election-timeout=3000", "--log-level=info", ...flags];
+  const args = ["--log-level=info", ...flags];
   const cluster = await TestCluster.start([command, command, command], tempDir(), { args });
   onTestFinished(() => cluster.dispose());
   const leader = await cluster.leader();

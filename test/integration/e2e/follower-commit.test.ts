@@ -11,7 +11,7 @@ const key = Buffer.from("k");
 
 test("--follower-commit: a follower applies a write whose acknowledgement the leader never reads", async () => {
   // The follower is paused for a moment, which must not end the leadership.
-  const args = ["--follower-commit", "--election-timeout=3000"];
+  const args = ["--follower-commit"];
   const cluster = await TestCluster.start([etcdxCommand(), etcdxCommand()], tempDir(), { args });
   onTestFinished(() => cluster.dispose());
   const leader = await cluster.leader();

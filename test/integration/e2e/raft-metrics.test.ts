@@ -28,12 +28,10 @@ test("leader changes, slow applies, abandoned writes and reads without a quorum 
   await expectRise("leader_changes_seen", () => cluster.lead(0));
   await expectRise("slow_apply", put);
   await expectRise("slow_apply", get);
-  const signal = (name: NodeJS.Signals) =>
-    process.kill(cluster.processes[1]?.pid ?? Number.NaN, name);
   await expectRise("proposals_failed", async () => {
-    signal("SIGSTOP");
+    await cluster.processes[1]?.pause();
     await expect(put(500)).rejects.toThrow(/deadline/i);
-    signal("SIGCONT");
+    cluster.processes[1]?.resume();
   });
   await cluster.kill(1);
   await expectRise("slow_read_indexes", () => expect(get()).rejects.toThrow("timed out"));

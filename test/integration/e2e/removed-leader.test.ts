@@ -9,7 +9,7 @@ import { tempDir } from "../../support/harness/temp-dir.ts";
 test("a follower whose leader was removed forwards a lease call to the next one", async () => {
   const commands = Array.from({ length: 3 }, () => etcdxCommand());
   const args = ["--strict-reconfig-check=false"];
-  const cluster = await TestCluster.start(commands, tempDir(), { args });
+  const cluster = await TestCluster.start(commands, tempDir(), { hasDefaultTimeouts: true, args });
   onTestFinished(() => cluster.dispose());
   const leader = await cluster.leader();
   const leaderId = await cluster.id(leader);

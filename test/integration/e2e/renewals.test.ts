@@ -14,7 +14,9 @@ const MISSING = 99n;
 /** Each follower has granted one lease. */
 async function withSilentLeader() {
   const ours = asShipped(etcdxCommand());
-  const cluster = await TestCluster.start([ours, ours, ours], tempDir());
+  const cluster = await TestCluster.start([ours, ours, ours], tempDir(), {
+    hasDefaultTimeouts: true,
+  });
   onTestFinished(() => cluster.dispose());
   const leader = await cluster.leader();
   const followers = cluster.endpoints

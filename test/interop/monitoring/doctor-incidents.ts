@@ -70,7 +70,6 @@ const ofMembers: readonly Incident[] = [
       onTestFinished(() => cleanup.disposeAsync());
       const disk = createThrottledDisk(parent, cleanup);
       return {
-        args: ["--election-timeout=5000"],
         argsOf: (at) => (at === 0 ? [`--wal-dir=${disk.directory}/wal`] : []),
         cause(monitored) {
           disk.limit([monitored.cluster.member(0).process?.pid ?? 0], 4);

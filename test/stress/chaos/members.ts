@@ -105,6 +105,7 @@ export class Members {
       hosts.map((host, at) => host.command(commands[at] as ServerCommand)),
       directory,
       {
+        hasDefaultTimeouts: true,
         security: files,
         args: FLAGS,
         argsOf: (at) => [

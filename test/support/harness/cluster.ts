@@ -16,6 +16,11 @@ import { type Ports, type ServerExit, ServerProcess } from "./server-process.ts"
 
 const SETTLE_MS_MAX = 60_000;
 const LOOK_GAP_MS = 20;
+/**
+ * A pause of a busy machine must cause no election. Members derive a request timeout of 15 s from it,
+ * and a shortest lease of 8 s.
+ */
+const ELECTION_TIMEOUT_MS = 5000;
 
 /** One member of a cluster: its addresses stay, its process may be replaced. */
 export interface ClusterMember {
@@ -45,6 +50,8 @@ export interface ClusterOptions {
   readonly argsOf?: (at: number) => readonly string[];
   /** Creates the members' data before they start; `list` is the value of `--initial-cluster`. */
   readonly prepare?: (members: readonly ClusterMember[], list: string) => Promise<void>;
+  /** Keeps the server's own election timeout: for measurements, and for tests that wait for a timeout. */
+  readonly hasDefaultTimeouts?: boolean;
   /** Puts a gate before every member's peer port, for `cutOff`. */
   readonly isGated?: boolean;
   /** Members demand certificates on all ports; the harness alone may ask them in plain text. */
@@ -148,12 +155,13 @@ export class TestCluster {
 
   #flags(at: number): string[] {
     const { name, peerUrl, ports } = this.member(at);
-    const { args = [], argsOf, security } = this.#options;
+    const { args = [], argsOf, security, hasDefaultTimeouts } = this.#options;
     return [
       `--name=${name}`,
       `--initial-advertise-peer-urls=${peerUrl}`,
       `--initial-cluster=${this.#list()}`,
       ...(security === undefined ? [] : securityFlags(ports, security)),
+      ...(hasDefaultTimeouts ? [] : [`--election-timeout=${ELECTION_TIMEOUT_MS}`]),
       ...args,
       ...(argsOf?.(at) ?? []),
     ];

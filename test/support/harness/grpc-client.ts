@@ -11,7 +11,8 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
-const deadlineMsDefault = 10_000;
+/** Longer than the request timeout of a test cluster, so that a test sees the server's error. */
+const deadlineMsDefault = 30_000;
 /** The largest accepted response; far more than any case needs. */
 const responseBytesMax = 512 * 1024 * 1024;
 

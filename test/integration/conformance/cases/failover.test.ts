@@ -28,6 +28,7 @@ const LIMITED = 2;
 
 describeLongCases("members that fail", () => {
   const shared = sharedCluster(3, {
+    hasDefaultTimeouts: true,
     isGated: true,
     args: ["--snapshot-count=100", "--snapshot-catchup-entries=10"],
     argsOf: (at) => (at === LIMITED ? [`--quota-backend-bytes=${SMALL_QUOTA_BYTES}`] : []),

@@ -23,6 +23,7 @@ async function activePeers(endpoint = ""): Promise<Set<bigint>> {
 
 describeLongCases("five members", () => {
   const shared = sharedCluster(SIZE, {
+    hasDefaultTimeouts: true,
     isGated: true,
     argsOf: (at) => (at === LENIENT ? ["--strict-reconfig-check=false"] : []),
   });

@@ -27,7 +27,7 @@ const brief = { deadlineMs: 2000 } as const;
 const LEASE_SECONDS = 5;
 
 describeLongCases("a member without a quorum", () => {
-  const shared = sharedCluster(3);
+  const shared = sharedCluster(3, { hasDefaultTimeouts: true });
   const alone = (): MemberCalls => shared().at(0);
   let plainWatch: WatchStream;
   let strictWatch: WatchStream;

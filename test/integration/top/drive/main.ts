@@ -17,7 +17,9 @@ if (command === undefined) {
   throw new Error("genuine etcd is not here: run node scripts/interop-build.ts");
 }
 const tmux = new Tmux({ columns: 80, rows: 24 }, root);
-const cluster = await TestCluster.start([command, command, command], tmux.dir);
+const cluster = await TestCluster.start([command, command, command], tmux.dir, {
+  hasDefaultTimeouts: true,
+});
 try {
   if (!isFirstOnly) await writeKeys(cluster.endpoints);
   tmux.command(`stty -a > ${tmux.dir}/before; echo ready`);
