@@ -5,8 +5,8 @@ import { readdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { isSmallSample, smallSampleOf } from "../../test/support/harness/small-sample.ts";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
+import { isThorough, sampleOf } from "../../test/support/harness/thorough.ts";
 import { type Backend, openLmdbBackend } from "../core/backend/index.ts";
 import { BoltReader, checkBolt } from "../core/bolt/index.ts";
 import { MemoryFile } from "../core/bolt/testing/memory-file.ts";
@@ -76,7 +76,7 @@ describe.each(["database", "pages"] as const)("an export as %s", (form) => {
     const { backend, directory } = await filledStore();
     const expected = await readAll(await start(backend, form));
     const started = await start(backend, form);
-    for (const round of smallSampleOf([1, 2, 3], 2)) await rewrite(backend, round);
+    for (const round of sampleOf([1, 2, 3], 2)) await rewrite(backend, round);
     await backend.defragment();
     const second = await start(backend, form);
     const path = join(directory, "store");
@@ -114,7 +114,7 @@ describe.each(["database", "pages"] as const)("an export as %s", (form) => {
     await expect(readAll(started)).rejects.toThrow("its disk is almost full");
     for (let round = 2; round <= 5; round++) await rewrite(backend, round);
     const sizeBytes = backend.sizeBytes();
-    for (let round = 6; round <= (isSmallSample ? 9 : 11); round++) await rewrite(backend, round);
+    for (let round = 6; round <= (isThorough ? 11 : 9); round++) await rewrite(backend, round);
     expect(backend.sizeBytes()).toBeLessThan(1.5 * sizeBytes);
   });
 

@@ -6,8 +6,8 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
-import { isSmallSample } from "../../../test/support/harness/small-sample.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
+import { isThorough } from "../../../test/support/harness/thorough.ts";
 import {
   RangeRequest,
   RangeRequest_SortOrder as SortOrder,
@@ -113,7 +113,7 @@ async function opened() {
 
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");
 
-test.each(isSmallSample ? [30] : [3, 30, 100])(
+test.each(isThorough ? [3, 30, 100] : [30])(
   "each range is the same with %i % of the pages missing",
   async (percent) => {
     const { kernel, store, flush, change, evict, sliced, whole } = await opened();

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
-import { isSmallSample } from "../../../test/support/harness/small-sample.ts";
+import { isThorough } from "../../../test/support/harness/thorough.ts";
 import { bytesOf } from "../../base/binary-string.ts";
 import type { BackendOptions } from "./backend.ts";
 import {
@@ -427,7 +427,7 @@ describe.each(Object.keys(DISKS))("a %s backend", (kind) => {
         }
         await pending;
       }),
-      { numRuns: isSmallSample ? Math.ceil(runs / 5) : runs },
+      { numRuns: isThorough ? runs : Math.ceil(runs / 5) },
     );
   });
 });

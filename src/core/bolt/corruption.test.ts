@@ -6,7 +6,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
-import { isSmallSample } from "../../../test/support/harness/small-sample.ts";
+import { isThorough } from "../../../test/support/harness/thorough.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import { type BoltCursor, BoltError, BoltReader, checkBolt } from "./index.ts";
 import { encodeMeta } from "./meta.ts";
@@ -24,7 +24,7 @@ const tree = buildFile(
 
 /** Every test here opens thousands of files. */
 const CORRUPTION_MS = 120_000;
-const PLACES = isSmallSample ? 400 : 2000;
+const PLACES = isThorough ? 2000 : 400;
 
 const SUBJECTS = [
   {
@@ -74,7 +74,7 @@ describe.each(SUBJECTS)("$name", { timeout: CORRUPTION_MS }, ({ bytes, pageBytes
 
   test("cut at any byte is refused", () => {
     const taken: number[] = [];
-    for (let size = 0; size < bytes.length; size += isSmallSample ? 13 : 1) {
+    for (let size = 0; size < bytes.length; size += isThorough ? 1 : 13) {
       try {
         new BoltReader(new MemoryFile(bytes.subarray(0, size)));
         taken.push(size);

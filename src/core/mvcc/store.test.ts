@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
-import { isSmallSample } from "../../../test/support/harness/small-sample.ts";
+import { isThorough } from "../../../test/support/harness/thorough.ts";
 import { type Backend, openLmdbBackend, openMemoryBackend } from "../backend/index.ts";
 import { MemoryDisk } from "../backend/memory.ts";
 import { KeyRowImporter, type KvView, MvccStore, type StoredEvent } from "./index.ts";
@@ -381,7 +381,7 @@ describe("the key space and a naive twin of it", () => {
           for (const one of all) await pair.run(one);
           await pair.close();
         }),
-        { numRuns: (kind === "lmdb" ? 5 : 100) / (isSmallSample ? 5 : 1) },
+        { numRuns: (kind === "lmdb" ? 5 : 100) / (isThorough ? 1 : 5) },
       );
       // Real commits wait for a real disk.
     },

@@ -4,9 +4,8 @@ import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
-import { smallSampleOf } from "../../../test/support/harness/small-sample.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { isThorough } from "../../../test/support/harness/thorough.ts";
+import { isThorough, sampleOf } from "../../../test/support/harness/thorough.ts";
 import { Compare_CompareTarget, TxnRequest } from "../../api/gen/etcdserverpb.ts";
 import { AUTH_KEYS } from "../../api/storage-schema.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
@@ -156,7 +155,7 @@ const isRoot = ({ intact }: Member, page: number): boolean =>
     intact.subarray(page * PAGE, (page + 1) * PAGE).includes(text),
   );
 
-describe.each(smallSampleOf([true, false], 2))("after a crash: %s", (hasCrashed) => {
+describe.each(sampleOf([true, false], 2))("after a crash: %s", (hasCrashed) => {
   const sample = (of: Member): number[] =>
     of.pages.filter((page, at) => !isRoot(of, page) && (isThorough || at % 8 === 0));
 
@@ -174,7 +173,7 @@ describe.each(smallSampleOf([true, false], 2))("after a crash: %s", (hasCrashed)
     const of = await member(hasCrashed);
     const random = new SeededRandom(3);
     let lost = 0;
-    for (const page of smallSampleOf(sample(of), 2)) {
+    for (const page of sampleOf(sample(of), 2)) {
       const sector = zeroed(of.intact, page * PAGE + 512 * random.intBelow(8), 512);
       lost += lossLines(await salvage(of, sector)).length;
       const other = random.pick(sample(of));

@@ -7,8 +7,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
-import { smallSampleOf } from "../../../test/support/harness/small-sample.ts";
-import { isThorough } from "../../../test/support/harness/thorough.ts";
+import { isThorough, sampleOf } from "../../../test/support/harness/thorough.ts";
 import { listRecords } from "../../core/wal/testing/list-records.ts";
 import { OfflineError } from "../errors.ts";
 import { dumpWal } from "./dump.ts";
@@ -149,7 +148,7 @@ describe.each(["3.4.23", "3.7.1"])("a WAL of etcd %s", async (version) => {
   });
 
   test("is cut within every record: the end is torn, or the WAL has no beginning", async () => {
-    for (const [at, boundary] of smallSampleOf([...boundaries.slice(0, -1).entries()], 5)) {
+    for (const [at, boundary] of sampleOf([...boundaries.slice(0, -1).entries()], 5)) {
       // If only padding is missing, the record is complete, and is refused rather than cut off.
       for (const cut of [boundary + 1, boundary + 8, endOfRecord(bytes, boundary) - 1]) {
         const { text, isTold } = await examine(original, bytes.subarray(0, cut));
@@ -160,7 +159,7 @@ describe.each(["3.4.23", "3.7.1"])("a WAL of etcd %s", async (version) => {
   });
 
   test("is cut within the padding of a record, which is whole", async () => {
-    for (const [at, boundary] of smallSampleOf([...boundaries.slice(0, -1).entries()], 5)) {
+    for (const [at, boundary] of sampleOf([...boundaries.slice(0, -1).entries()], 5)) {
       const cut = (boundaries[at + 1] ?? 0) - 1;
       // The first record has no data that could be complete.
       if (at === 0 || cut < endOfRecord(bytes, boundary)) continue;
@@ -178,7 +177,7 @@ describe.each(["3.4.23", "3.7.1"])("a WAL of etcd %s", async (version) => {
   });
 
   test("has a bit flipped at the beginning of every record, in its head and in its data", async () => {
-    for (const boundary of smallSampleOf(boundaries.slice(0, -1), 5)) {
+    for (const boundary of sampleOf(boundaries.slice(0, -1), 5)) {
       for (const offset of [boundary, boundary + 7, boundary + 9, boundary + 12]) {
         const flipped = new Uint8Array(bytes);
         flipped[offset] = (flipped[offset] ?? 0) ^ 0x10;

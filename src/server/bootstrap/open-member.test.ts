@@ -8,7 +8,6 @@ import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { crashEverywhere } from "../../../test/support/harness/every-crash.ts";
-import { isSmallSample } from "../../../test/support/harness/small-sample.ts";
 import { StoreDisk } from "../../../test/support/harness/store-disk.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { isThorough } from "../../../test/support/harness/thorough.ts";
@@ -43,7 +42,7 @@ const PARTS: OpenMemberOptions = {
 };
 const KEY = Buffer.from("k");
 const LAST = 5;
-const SHARE = isThorough ? {} : { seeds: 1, stride: isSmallSample ? 5 : 1 };
+const SHARE = isThorough ? {} : { seeds: 1, stride: 5 };
 
 class World {
   readonly disk = new StoreDisk();
@@ -272,7 +271,7 @@ test.each([
           expect(await world.start()).toEqual([0, "", true]);
         }),
       },
-      { ...SHARE, stride: isThorough ? 1 : isSmallSample ? 13 : 4 },
+      { ...SHARE, stride: isThorough ? 1 : 13 },
     );
     expect(steps).toBeGreaterThan(20);
   },

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
-import { isSmallSample } from "../../../test/support/harness/small-sample.ts";
+import { isThorough } from "../../../test/support/harness/thorough.ts";
 import { betweenAtomics } from "../../../test/support/harness/unreliable-atomics.ts";
 import { newRing, RING_BYTES, RingReader, RingWriter } from "./ring.ts";
 
@@ -65,7 +65,7 @@ test("records arrive whole and in order, many times round the ring and past its 
 });
 
 test("no record is lost or left waiting, wherever one end is paused while the other runs", async () => {
-  for (let seed = 0; seed < (isSmallSample ? 10 : 60); seed++) {
+  for (let seed = 0; seed < (isThorough ? 60 : 10); seed++) {
     const random = new SeededRandom(seed);
     const ring = newRing();
     const got: number[] = [];

@@ -16,8 +16,8 @@ import { join } from "node:path";
 import { open } from "lmdb";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { SeededRandom } from "../../../../test/support/harness/seeded-random.ts";
-import { isSmallSample, smallSampleOf } from "../../../../test/support/harness/small-sample.ts";
 import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
+import { isThorough, sampleOf } from "../../../../test/support/harness/thorough.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 import type { Backend, SharedState } from "../backend.ts";
 import { OperationLog } from "../buffer/operation-log.ts";
@@ -172,7 +172,7 @@ test("no corruption of a page in use passes the check or changes what is read", 
     const stale = pageOf(earlier, page);
     const isStale = stale.length > 0 && !stale.equals(right);
     if (isStale) stalePages++;
-    if (isSmallSample && page % 4 !== 0) continue;
+    if (!isThorough && page % 4 !== 0) continue;
     for (const wrong of [flipped, isStale ? stale : Buffer.alloc(PAGE_BYTES)]) {
       withFile(store, (file) => file.write(wrong, page * PAGE_BYTES));
       expect(problemsOf(store).join()).toContain(`page ${page}: does not match its checksum`);
@@ -439,7 +439,7 @@ describe("a start", () => {
     const intact = readFileSync(path);
     const end = intact.findLastIndex((byte) => byte !== 0);
     const positions = [0, 4, 8, end, ...[0, 1, 2, 3, 4, 5, 6].map((at) => end - 100 * at - 1)];
-    for (const position of smallSampleOf(positions, 3)) {
+    for (const position of sampleOf(positions, 3)) {
       for (const corrupt of [
         () => flip(path, position),
         () => writeFileSync(path, intact.subarray(0, position)),
@@ -456,12 +456,12 @@ describe("a start", () => {
     expect(hasChecksums(store)).toBe(true);
   });
 
-  test.each(smallSampleOf([0, PAGE_BYTES / 2, PAGE_BYTES], 2))(
+  test.each(sampleOf([0, PAGE_BYTES / 2, PAGE_BYTES], 2))(
     "repairs the meta at offset %i",
     async (offset) => {
       const store = await filled("first", "again");
       const rows = withFile(store, (file) => rowsOf(readOnlyBackend(file)));
-      for (const field of smallSampleOf([META_MAIN_TABLE + TABLE_ROOT, META_TRANSACTION], 2)) {
+      for (const field of sampleOf([META_MAIN_TABLE + TABLE_ROOT, META_TRANSACTION], 2)) {
         const copy = join(tempDir(), "copy");
         cpSync(store, copy, { recursive: true });
         flip(join(copy, DATA_FILE), offset + field);
@@ -481,11 +481,11 @@ describe("a start", () => {
     ["a sector of page 0, without checksums", 0, 512, false],
     ["page 1, without checksums", PAGE_BYTES, PAGE_BYTES, false],
   ];
-  test.each(smallSampleOf(zeroings, 2))(
+  test.each(sampleOf(zeroings, 2))(
     "loses nothing with %s zeroed",
     async (_name, offset, length, keepsChecksums) => {
       // The number of the last transaction determines which page has it.
-      for (const values of smallSampleOf([["first"], ["first", "again"]], 2)) {
+      for (const values of sampleOf([["first"], ["first", "again"]], 2)) {
         const store = await filled(...values);
         const rows = withFile(store, (file) => rowsOf(readOnlyBackend(file)));
         withFile(store, (file) => file.write(new Uint8Array(length), offset));

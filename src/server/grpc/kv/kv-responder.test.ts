@@ -3,7 +3,7 @@
 // A snapshot from the leader replaces the store between two slices of a read.
 
 import { expect, test } from "vitest";
-import { smallSampleOf } from "../../../../test/support/harness/small-sample.ts";
+import { sampleOf } from "../../../../test/support/harness/thorough.ts";
 import {
   Compare_CompareResult as CompareResult,
   Compare_CompareTarget as CompareTarget,
@@ -95,7 +95,7 @@ const LISTS: Partial<RangeRequest>[] = [
   { sortTarget: SortTarget.VERSION, sortOrder: SortOrder.DESCEND },
 ];
 
-test.each(smallSampleOf(LISTS, 4))("a list %j has all keys of one revision", async (options) => {
+test.each(sampleOf(LISTS, 4))("a list %j has all keys of one revision", async (options) => {
   const request = RangeRequest.create({ ...all, ...options });
   for (const call of await allInterrupted((kv, each) => kv.range(each, request, kv.atOnce(), 0))) {
     expect([call.failures, call.answers.length]).toEqual([[], 1]);

@@ -2,12 +2,12 @@
 
 import { expect, onTestFinished, test } from "vitest";
 import { startMember } from "../../../../test/integration/flags/started-member.ts";
-import { isSmallSample } from "../../../../test/support/harness/small-sample.ts";
+import { isThorough } from "../../../../test/support/harness/thorough.ts";
 import { KVService, type RangeResponse } from "../../../api/gen/etcdserverpb.ts";
 import { Client } from "../../../client/index.ts";
 
 /** Together many pages and slices. */
-const KEYS = isSmallSample ? 500 : 1500;
+const KEYS = isThorough ? 1500 : 500;
 const VALUE = Buffer.alloc(6000, "v");
 const LONG_KEY = `b/${"k".repeat(3000)}`;
 
