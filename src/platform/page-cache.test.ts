@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { execFileSync } from "node:child_process";
-import { closeSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { closeSync, openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
+import { foreignFunctions } from "./c-library.ts";
 import {
   estimatedPageCache,
   exactPageCache,
@@ -13,6 +14,8 @@ import {
   WINDOW_BYTES,
 } from "./page-cache.ts";
 
+/** From `linux/fs.h`. */
+const RWF_NOWAIT = 0x8;
 const FILE_BYTES = 64 * WINDOW_BYTES;
 
 function file() {
@@ -24,16 +27,29 @@ function file() {
   return { path, bytes, descriptor };
 }
 
-/** How often this thread has waited. */
-function waits(): number {
-  const status = readFileSync("/proc/thread-self/status", "latin1");
-  return Number(/^voluntary_ctxt_switches:\s*(\d+)/m.exec(status)?.[1]);
+/** Collects the flags of each call of `preadv2` by the caches that are created from now on. */
+function recordReadFlags(): unknown[] {
+  const flags: unknown[] = [];
+  const ffi = foreignFunctions();
+  if (ffi === undefined) return flags;
+  const dlopen = (...given: Parameters<typeof ffi.dlopen>) => {
+    const real = Reflect.get(ffi.dlopen(...given).functions, "preadv2");
+    const preadv2 = (...values: unknown[]) => {
+      flags.push(values.at(-1));
+      return Reflect.apply(real, undefined, values);
+    };
+    return { functions: { preadv2 } };
+  };
+  vi.spyOn(process, "getBuiltinModule").mockReturnValueOnce({ ...ffi, dlopen });
+  onTestFinished(() => void vi.restoreAllMocks());
+  return flags;
 }
 
 test("a read does not wait for evicted bytes, and gets them once they are fetched", async ({
   skip,
 }) => {
   const { path, bytes, descriptor } = file();
+  const flags = recordReadFlags();
   const cache = exactPageCache(descriptor);
   const type = execFileSync("stat", ["--file-system", "--format=%T", path], { encoding: "utf8" });
   if (process.platform === "linux" && /^(ext|xfs)/.test(type)) expect(cache).toBeDefined();
@@ -42,16 +58,11 @@ test("a read does not wait for evicted bytes, and gets them once they are fetche
   expect(bytes.subarray(4096, 12_288).equals(read(4096))).toBe(true);
 
   execFileSync("dd", [`if=${path}`, "iflag=nocache", "count=0", "status=none"]);
-  // A read that misses also starts the disk's work. On a virtual machine, that can end before
-  // each of these calls does, so no read has to come back empty.
-  const positions = Array.from({ length: 16 }, (_, at) => (16 - at) * 3 * WINDOW_BYTES);
-  const awaited = positions.filter((position) => {
-    const before = waits();
-    return read(position).length > 0 && waits() !== before;
-  });
-  // The garbage collector can make the thread wait too.
-  expect(awaited.length).toBeLessThan(positions.length / 2);
   const last = FILE_BYTES - 8192;
+  // A read that misses also starts the disk's work, which can end before the call does.
+  const early = read(last);
+  expect(bytes.subarray(last, last + early.length).equals(early)).toBe(true);
+  expect(new Set(flags)).toEqual(new Set([RWF_NOWAIT]));
   await cache.prefetch(last - 2 * WINDOW_BYTES, 2 * WINDOW_BYTES + 8192);
   expect(bytes.subarray(last).equals(read(last))).toBe(true);
   expect(cache.read(FILE_BYTES, 4096)).toBe(0);

@@ -98,9 +98,7 @@ test.runIf(isHere)(
     await expect(flood(create)).rejects.toThrow("database space exceeded");
     expect(await alarms()).not.toEqual([]);
     await expect(deleteThing("t0")).rejects.toThrow("database space exceeded");
-    await expect
-      .poll(() => api.log, { timeout: 30_000 })
-      .toMatch(/compact.*database space exceeded/i);
+    await expect.poll(() => api.log).toMatch(/compact.*database space exceeded/i);
   },
 );
 

@@ -21,7 +21,7 @@ async function oldCluster(): Promise<TestCluster> {
   onTestFinished(() => cluster.dispose());
   for (const at of [0, 1, 2]) {
     const version = async () => (await cluster.versions(at))["etcdcluster"];
-    await expect.poll(version, { timeout: 30_000 }).toBe("3.4.0");
+    await expect.poll(version).toBe("3.4.0");
   }
   return cluster;
 }
@@ -57,7 +57,7 @@ describe("with etcd 3.4", () => {
     await replace(cluster, 2);
     await cluster.run(2);
     const version = async () => (await cluster.versions(0))["etcdcluster"];
-    await expect.poll(version, { timeout: 30_000 }).toBe("3.7.0");
+    await expect.poll(version).toBe("3.7.0");
   });
 
   test("a member does not take part in a new cluster", async () => {

@@ -60,7 +60,7 @@ test("a process that stays hung is killed, and another one takes over", async ()
   fire();
   await expect(scan).rejects.toThrow("has not responded");
   release();
-  await expect.poll(() => volume.scan(0, true), { timeout: 30_000 }).toHaveLength(1);
+  await expect.poll(() => volume.scan(0, true)).toHaveLength(1);
 });
 
 test("a stop does not wait for a stalled operation, and starts no other", async () => {

@@ -11,9 +11,9 @@ test("only a response from the directory shows that it has no backups", async ()
   const directory = tempDir();
   const probe = new BackupProbe(directory);
   onTestFinished(() => probe.stop());
-  await expect.poll(() => probe.hasBackups(), { timeout: 30_000 }).toBe(false);
+  await expect.poll(() => probe.hasBackups()).toBe(false);
   writeFileSync(join(directory, backupName(0)), "");
-  await expect.poll(() => probe.hasBackups(), { timeout: 30_000 }).toBe(true);
+  await expect.poll(() => probe.hasBackups()).toBe(true);
   probe.stop();
   expect(await probe.hasBackups()).toBe("unknown");
 });

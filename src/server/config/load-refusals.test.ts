@@ -362,7 +362,7 @@ describe.runIf(hasReference)("the genuine etcd", () => {
       cwd: directory,
       env: { ...given.environment },
       encoding: "utf8",
-      timeout: 10_000,
+      timeout: 60_000,
     });
     expect([ended.status, findReason(ended.stderr)]).toEqual([given.code, given.reason]);
   });

@@ -408,10 +408,11 @@ test("a client that leaves during the handshake keeps no connection", async () =
     connectSecurely({ socket: sent });
   });
   const socket = connect({ port, host: "127.0.0.1", allowHalfOpen: true });
-  const startMs = performance.now();
+  causes.length = 0;
   socket.resume().end(hello);
   await once(socket, "end");
-  expect(performance.now() - startMs).toBeLessThan(5000);
+  // The handshake's timeout would end it too, with another cause.
+  await expect.poll(() => causes).toContain("TLS handshake failed: socket hang up");
 });
 
 test("a client that distrusts the member is told apart", () => {

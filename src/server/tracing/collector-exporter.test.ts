@@ -24,7 +24,7 @@ function exportWith(codes: readonly number[]) {
     return exporter.shutdown();
   });
   const result = new Promise<ExportResult>((resolve) => exporter.export([], resolve));
-  return { exporter, attemptsMs, result };
+  return { exporter, attemptsMs, result, call };
 }
 
 test.each<[(keyof typeof GrpcCode)[], number[], ExportResultCode]>([
@@ -44,9 +44,10 @@ test.each<[(keyof typeof GrpcCode)[], number[], ExportResultCode]>([
   expect([attemptsMs, await result]).toEqual([expectedMs, { code }]);
 });
 
-test("a stop ends the delay before the second attempt", async () => {
-  const { exporter, attemptsMs, result } = exportWith([GrpcCode.unavailable]);
-  await vi.advanceTimersByTimeAsync(1000);
+test("a stop ends the delay before the second attempt, and shortens its deadline", async () => {
+  const { exporter, attemptsMs, result, call } = exportWith([GrpcCode.unavailable]);
+  await vi.advanceTimersByTimeAsync(400);
   exporter.stopping();
-  expect([await result, attemptsMs]).toEqual([{ code: SUCCESS }, [0, 1000]]);
+  expect([await result, attemptsMs]).toEqual([{ code: SUCCESS }, [0, 400]]);
+  expect(call.mock.calls.map(([, , options]) => options?.deadlineMs)).toEqual([10_000, 1400]);
 });

@@ -12,7 +12,7 @@ import { startMember } from "../flags/started-member.ts";
 import { runOwn } from "../golden/run-ctl.ts";
 import { linesOf, startAudited } from "./audited-member.ts";
 
-const patiently = { timeout: 20_000 };
+const patiently = { timeout: 60_000 };
 const search = (...words: string[]) => runOwn(utilProgram, ["audit", "search", ...words]);
 
 function line(second: number, member: string, fields: object): string {

@@ -167,9 +167,9 @@ test.runIf(orLeftOut(isThorough, "waiting for an expiry needs THOROUGH=1"))(
       const { ID } = await client.unary(Lease.leaseGrant, { TTL: 1 });
       return client.unary(Kv.put, { key: "a", lease: ID });
     };
-    await expect.poll(attach, { timeout: 20_000 }).toMatchObject({ header: { revision: 2 } });
+    await expect.poll(attach).toMatchObject({ header: { revision: 2 } });
     const count = async () => (await client.unary(Kv.range, { key: "a" })).count;
-    await expect.poll(count, { timeout: 20_000 }).toBe(0);
+    await expect.poll(count).toBe(0);
     expect(await member.records()).toContainEqual(
       expect.objectContaining({ op: "delete", key: "a", via: "lease.expire", revision: 3 }),
     );

@@ -37,7 +37,7 @@ test("it names the member whose port is taken, and where its log is", async () =
   expect(status).toBe(1);
   expect(stderr).toMatch(new RegExp(`^Error: n2 does not run: .*${taken}.*in use`));
   expect(stderr).toContain(join(folder, "n2.log"));
-}, 60_000);
+});
 
 test("it names a member that has exited while the first one waits for a quorum", async () => {
   const port = await freeSeries();

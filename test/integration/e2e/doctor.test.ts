@@ -55,7 +55,7 @@ test("it names a hung member, and the way out without a quorum", async () => {
     return { code, ...JSON.parse(stdout) };
   };
   // A member notices a hung peer only after five seconds.
-  await expect.poll(outcome, { timeout: 40_000 }).toMatchObject({
+  await expect.poll(outcome).toMatchObject({
     code: 2,
     findings: expect.arrayContaining([
       expect.objectContaining({

@@ -51,7 +51,7 @@ test("proxies find each other by their keys", async () => {
     const { members } = await one.client.unary(ClusterService.memberList, {});
     return members.flatMap(({ clientURLs }) => clientURLs);
   };
-  await expect.poll(urls, { timeout: 20_000 }).toHaveLength(2);
+  await expect.poll(urls).toHaveLength(2);
   const { kvs } = await store.range("\0", everything);
   expect(kvs.map(({ key }) => text(key))).toEqual(
     (await urls()).map((url) => `n/proxies/${url}`).sort(),

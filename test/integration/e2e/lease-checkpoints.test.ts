@@ -97,7 +97,7 @@ test.each(["LeaseCheckpoint=true", "LeaseCheckpoint=true,LeaseCheckpointPersist=
     const again = await afterTime(gates, async (member) => {
       const before = await appliedIndex(member);
       await passTime(member);
-      await expect.poll(() => appliedIndex(member), { timeout: 30_000 }).toBeGreaterThan(before);
+      await expect.poll(() => appliedIndex(member)).toBeGreaterThan(before);
     });
     const left = await secondsLeft(again);
     expect(left).toBeLessThanOrEqual(LEFT_SECONDS + 1);

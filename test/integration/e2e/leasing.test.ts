@@ -112,7 +112,7 @@ describeCases("proxies that own keys", () => {
       await client.get("a");
       return ownedKeys(store());
     };
-    await expect.poll(owned, { timeout: 20_000 }).toContain("a");
+    await expect.poll(owned).toContain("a");
   });
 });
 
@@ -130,5 +130,5 @@ test("with authentication on, the cluster judges every read", async () => {
       () => "",
       (error: Error) => error.message,
     );
-  await expect.poll(refusal, { timeout: 10_000 }).toContain(rpcErrors.userEmpty.message);
+  await expect.poll(refusal).toContain(rpcErrors.userEmpty.message);
 });

@@ -71,15 +71,16 @@ test("--socket-reuse-port lets somebody else listen on the same port", async () 
 test("--grpc-keepalive-interval and --grpc-keepalive-timeout end a connection without an answer", async () => {
   const { clientUrl } = await startMember(
     "--grpc-keepalive-interval=1s",
-    "--grpc-keepalive-timeout=50ms",
+    "--grpc-keepalive-timeout=1234ms",
+    "--client-threads=0",
   );
+  using timers = vi.spyOn(globalThis, "setTimeout");
   const socket = connect(Number(new URL(clientUrl).port), "127.0.0.1");
   const emptySettings = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);
   socket.write(Buffer.concat([Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), emptySettings]));
-  const startMs = performance.now();
   await new Promise((resolve) => socket.on("data", () => {}).once("close", resolve));
-  // Without the first flag it would take hours, without the second one 20 seconds.
-  expect(performance.now() - startMs).toBeLessThan(15_000);
+  // Without the first flag, the connection would stay for hours.
+  expect(timers.mock.calls.map(([, ms]) => ms)).toContain(1234);
 });
 
 test("--enable-pprof serves profiles", async () => {

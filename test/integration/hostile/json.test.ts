@@ -39,11 +39,12 @@ test.each([
   ["a number of a million digits", `{"limit":${"9".repeat(MIB)}}`, "invalid value for int64"],
   ["what is no UTF-8", Buffer.from('{"key":"\xff"}', "latin1"), "invalid UTF-8"],
 ])("%s", async (_, body, words) => {
-  const begunMs = performance.now();
+  const cpuSeconds = () => hostile.rig.metric("process_cpu_seconds_total");
+  const before = await cpuSeconds();
   const [status, { message }] = (await post("kv/range", body)) as [number, { message: string }];
   expect([status, message]).toEqual([400, expect.stringContaining(words)]);
   expect(message.length).toBeLessThan(2000);
-  expect(performance.now() - begunMs).toBeLessThan(5000);
+  expect((await cpuSeconds()) - before).toBeLessThan(5);
   await hostile.rig.expectServed();
 });
 

@@ -130,7 +130,7 @@ test("ranges that arrive together, more than a turn has time for, each get their
     expect(kvs).toHaveLength(RANGES - at);
     expect(Buffer.from(kvs[0]?.key ?? []).toString()).toBe(`many/${1000 + at}`);
   }
-}, 60_000);
+});
 
 function responses(body: Buffer): WatchResponse[] {
   const found: WatchResponse[] = [];

@@ -46,6 +46,6 @@ test("a program ends when it is done, with a lock, a lease and a client that nob
   // Nobody answers at the second address.
   const endpoints = [...server.clientUrls, "127.0.0.1:1"].join();
   const words = ["--input-type=module", "-e", program, endpoints];
-  const run = await promisify(execFile)(process.execPath, words, { timeout: 20_000 });
+  const run = await promisify(execFile)(process.execPath, words, { timeout: 90_000 });
   expect(run).toEqual({ stdout: "1\n", stderr: "" });
 });

@@ -17,7 +17,7 @@ test("a few seconds of mixed load go by without a refusal", async () => {
   const [sample] = result.samples;
   expect(sample?.residentMib).toBeGreaterThan(sample?.anonymousMib ?? Number.NaN);
   expect(sample?.loopDelayP99Ms).toBeGreaterThanOrEqual(0);
-}, 60_000);
+});
 
 test("a few seconds of mixed sizes and compactions leave a bounded file with sound pages", async () => {
   const options = { command, minutes: 0.08, share: 1, seed: 5, peakSeconds: 0, spaceRate: 500 };

@@ -234,9 +234,7 @@ describeLongCases("permissions and leases", () => {
     await users().addWith("S-227", [READWRITE, "S-227"]);
     const { ID } = await users().call(LeaseService.leaseGrant, { TTL: 1 }, "S-227");
     await users().put("S-227", "S-227", { lease: ID });
-    await expect
-      .poll(async () => (await users().range("root", "S-227")).count, { timeout: 30_000 })
-      .toBe(0);
+    await expect.poll(async () => (await users().range("root", "S-227")).count).toBe(0);
   });
 });
 
