@@ -6,6 +6,7 @@
 //   npm run robustness -- Snap Issue15271    the runs whose names match one of these
 //   npm run robustness -- --except Snap      all other runs
 //   npm run robustness -- --versions         clusters with etcd 3.6, and downgrades to it and back
+//   npm run robustness -- --shipped          with the settings of deploy/etcdx.yml, and client threads
 //   npm run robustness -- --build-only       fills Go's caches
 //
 // One at a time: the suite has fixed ports, from 20000 on.
@@ -17,6 +18,7 @@ import { type Run, repeatUnreached } from "./suite-log.ts";
 const { values, positionals } = parseArgs({
   options: {
     versions: { type: "boolean", default: false },
+    shipped: { type: "boolean", default: false },
     except: { type: "boolean", default: false },
     "build-only": { type: "boolean", default: false },
   },
@@ -27,7 +29,7 @@ const patternOf = (names: readonly string[]): string => `^(${tests})$/(${names.j
 
 async function runAll(wanted: readonly string[]): Promise<readonly Run[]> {
   const skipped = values.except ? patternOf(positionals) : "";
-  const { runs } = await runSuite(patternOf(wanted), skipped, (name) => {
+  const { runs } = await runSuite(patternOf(wanted), skipped, values.shipped, (name) => {
     console.log(`  ${new Date().toISOString().slice(11, 19)} ${name}`);
   });
   for (const { name, seconds, verdict, errors } of runs) {

@@ -20,6 +20,7 @@ import (
 	"go.etcd.io/etcd/tests/v3/robustness/client"
 	"go.etcd.io/etcd/tests/v3/robustness/failpoint"
 	"go.etcd.io/etcd/tests/v3/robustness/identity"
+	"go.etcd.io/etcd/tests/v3/robustness/model"
 	"go.etcd.io/etcd/tests/v3/robustness/report"
 	"go.etcd.io/etcd/tests/v3/robustness/scenarios"
 	"go.etcd.io/etcd/tests/v3/robustness/traffic"
@@ -110,8 +111,6 @@ func threeMembers(p place) []e2e.EPClusterOption {
 // clients have seen.
 func withFailpoint(t *testing.T, p place, more ...e2e.EPClusterOption) {
 	keyValue := traffic.KeyValueMedium
-	// Fewer requests show less, but a small machine has no more.
-	keyValue.MinimalQPS = 20
 	profile := traffic.Profile{KeyValue: &keyValue, Watch: &traffic.WatchDefault, Compaction: &traffic.CompactionDefault}
 	// The suite's failpoints of compactions make their own.
 	if strings.Contains(p.name, "Compact") {
@@ -138,6 +137,18 @@ func withFailpoint(t *testing.T, p place, more ...e2e.EPClusterOption) {
 		Profile:   profile,
 		Cluster:   *cluster,
 	}, c)
+}
+
+// awaitRequests lets the load run for the given time, and then until it has had the successes that the
+// profile requires of one second. After a minute, the suite reports that they are missing.
+func awaitRequests(least time.Duration, profile traffic.Profile) {
+	// The suite does not count the requests that prepare the load.
+	const margin = 20
+	enough := model.Successes.Load() + int64(profile.KeyValue.MinimalQPS) + margin
+	time.Sleep(least)
+	for end := time.Now().Add(time.Minute); model.Successes.Load() < enough && time.Now().Before(end); {
+		time.Sleep(50 * time.Millisecond)
+	}
 }
 
 // ownPanic ends a member at a place that the suite does not know, and starts it again.

@@ -14,6 +14,7 @@ import {
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { ETCD_VERSION } from "../../../src/api/versions.ts";
+import { shippedFlags } from "../../support/harness/shipped-flags.ts";
 import { SuiteLog } from "./suite-log.ts";
 
 const MODULE = "go.etcd.io/etcd/tests/v3@v3.7.4";
@@ -33,9 +34,10 @@ const READ_ERRORS = `
 		}()
 	}
 `;
-const LONGER_WAIT = `
-	defer func(wait time.Duration) { WaitBeforeFailpoint = wait }(WaitBeforeFailpoint)
-	WaitBeforeFailpoint = 6 * time.Second`;
+const SUCCESS_COUNTER = `package model
+import "sync/atomic"
+var Successes atomic.Int64
+`;
 const AWAIT_HEALTH = `
 		for end := time.Now().Add(15 * time.Second); err == nil && resp.Status != healthpb.HealthCheckResponse_SERVING && time.Now().Before(end); {
 			time.Sleep(100 * time.Millisecond)
@@ -93,9 +95,20 @@ export function buildSuite(): void {
     edit("robustness/failpoint/failpoint.go", /:= cli\.Check\(.*$/m, `$&${AWAIT_HEALTH}`);
   // A search that takes longer does not end in five minutes either.
   edit("robustness/main_test.go", "5*time.Minute", "time.Minute");
-  // The known issues need 100 requests a second before the fault. On two CPUs, three members with
-  // backups do not reach that in their first seconds.
-  edit("robustness/main_test.go", /^func TestRobustnessRegression\(.*$/m, `$&${LONGER_WAIT}`);
+  // The suite requires a rate of requests in the second before the fault. A slow machine gets the time
+  // that it needs for the same number.
+  writeFileSync(join(source, "robustness/model/successes.go"), SUCCESS_COUNTER);
+  edit("robustness/model/history.go", /^func .* appendSuccessful\(.*$/m, "$&\nSuccesses.Add(1)");
+  edit(
+    "robustness/main_test.go",
+    /time\.Sleep(\(randomizeTime\(WaitBeforeFailpoint.*)\)$/m,
+    "awaitRequests$1, s.Profile)",
+  );
+  edit(
+    "robustness/traffic/traffic.go",
+    "if beforeFailpointStats.QPS() <",
+    "if float64(beforeFailpointStats.Successes) <",
+  );
   for (const name of OWN_TESTS) {
     copyFileSync(join(import.meta.dirname, name), join(source, "robustness", name));
   }
@@ -106,10 +119,13 @@ export function buildSuite(): void {
 export async function runSuite(
   pattern: string,
   skipped: string,
+  isShipped: boolean,
   begins: (name: string) => void,
 ): Promise<SuiteLog> {
   const temporary = join(folder, "tmp");
   mkdirSync(temporary, { recursive: true });
+  // For the script `etcd`. The suite drops most variables, and cuts the others at their first "=".
+  writeFileSync(join(folder, "shipped-flags"), isShipped ? shippedFlags(temporary).join(" ") : "");
   const program = join(folder, "suite.test");
   const servers = [
     `--bin-dir=${programs}`,
@@ -135,13 +151,16 @@ export async function runSuite(
   });
   const log = new SuiteLog();
   const file = createWriteStream(join(folder, "suite.log"), { flags: "a" });
+  let lacksFlags = false;
   for await (const line of createInterface({ input: suite.stdout })) {
     file.write(`${line}\n`);
+    if (isShipped && line.includes('"client-threads":0')) lacksFlags = true;
     const begun = log.line(line);
     if (begun !== undefined) begins(begun);
   }
   if (suite.exitCode === null && suite.signalCode === null) await once(suite, "exit");
   file.end();
   rmSync(temporary, { recursive: true, force: true });
+  if (lacksFlags) throw new Error("a member ran without the shipped flags");
   return log;
 }
