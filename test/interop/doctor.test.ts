@@ -22,31 +22,17 @@ import {
 } from "../support/harness/server-command.ts";
 import { TcpRelay } from "../support/harness/tcp-relay.ts";
 import { tempDir } from "../support/harness/temp-dir.ts";
-
-interface Report {
-  readonly findings: readonly { check: string; severity: string; summary: string }[];
-  readonly checks: readonly { check: string; status: string }[];
-}
-
-/** These depend on the speed of the machine, which other tests share. */
-const TIMED_CHECKS = ["disks", "links", "clocks"];
-const TIMED_FINDINGS = /(has a slow (WAL|link|WAL or link)|is blocked again and again)$/;
+import type { Report } from "./monitoring/operator.ts";
+import { HEALTHY, withoutOverload } from "./monitoring/overload.ts";
 
 async function doctor(endpoints: readonly string[], ...flags: string[]) {
   const words = ["doctor", `--endpoints=${endpoints}`, "-w", "json", ...flags];
   const { code, stdout } = await runOwn(ctlProgram, words);
-  const { findings, checks }: Report = JSON.parse(stdout);
-  const problems = findings.filter(
-    (one) => one.severity !== "info" && !TIMED_FINDINGS.test(one.summary),
-  );
-  const unknown = checks.filter(
-    (one) => one.status === "unknown" && !TIMED_CHECKS.includes(one.check),
-  );
+  const report: Report = JSON.parse(stdout);
   return {
     code,
-    problems: problems.map(({ summary }) => summary),
-    unknown: unknown.map(({ check }) => check),
-    statusOf: Object.fromEntries(checks.map(({ check, status }) => [check, status])),
+    ...withoutOverload(report),
+    statusOf: Object.fromEntries(report.checks.map(({ check, status }) => [check, status])),
   };
 }
 
@@ -59,7 +45,6 @@ async function start(server: ServerCommand, count: number, options: ClusterOptio
   return cluster;
 }
 
-const HEALTHY = { problems: [], unknown: [] };
 const servers = [ownServer(), genuineCommand() ?? [], olderCommands()].flat();
 
 describe.each(servers)("$name", { timeout: 240_000 }, (server) => {

@@ -30,6 +30,7 @@ import { doctorIncidents } from "./doctor-incidents.ts";
 import { incidents, startBucket } from "./incidents.ts";
 import { MonitoredCluster } from "./monitored-cluster.ts";
 import type { Finding } from "./operator.ts";
+import { HEALTHY, OVERLOAD_ALERTS, withoutOverload } from "./overload.ts";
 import { JOB } from "./prometheus.ts";
 import { hasPrometheus, ROOT, rules } from "./rules.ts";
 
@@ -106,8 +107,8 @@ describe.runIf(canRun).each(["etcdx", "etcd"])("%s", { timeout: 300_000 }, (prog
     }
     await prometheus.until(`min(count_over_time(up[1h])) > ${HEALTHY_SECONDS}`);
     const report = await monitored.operator.doctor();
-    expect(report.status, JSON.stringify(report)).toBe("ok");
-    expect(await prometheus.fired()).toEqual([]);
+    expect(withoutOverload(report), JSON.stringify(report)).toEqual(HEALTHY);
+    expect(OVERLOAD_ALERTS).toEqual(expect.arrayContaining(await prometheus.fired()));
     for (const query of isEtcd ? [] : dashboardQueries()) {
       const values = (await prometheus.query(query)).map(({ value }) => Number(value[1]));
       expect(values.some(Number.isFinite), query).toBe(true);
@@ -142,7 +143,7 @@ describe.runIf(canRun).each(["etcdx", "etcd"])("%s", { timeout: 300_000 }, (prog
       const { command } = await (mayWait ? vi.waitFor(first, { timeout: 60_000 }) : first());
       if (place === "inside" && incident.alerts !== undefined)
         expect
-          .soft([...alerts, ...sideEffects])
+          .soft([...alerts, ...sideEffects, ...OVERLOAD_ALERTS])
           .toEqual(expect.arrayContaining(await prometheus.fired()));
       // A command for the member's machine is the same in both places.
       if (place === "outside" || command.startsWith("etcdx ctl")) {

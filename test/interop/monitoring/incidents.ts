@@ -37,7 +37,7 @@ export interface Incident {
   readonly members: 1 | 3;
   /** They must fire. Absent if the incident is only for `doctor`. */
   readonly alerts?: readonly string[];
-  /** They may fire too; no other may. */
+  /** They may fire too; no other may, except `OVERLOAD_ALERTS`. */
   readonly sideEffects?: readonly string[];
   /** A pattern for the summary of a warning or a critical finding. */
   readonly finding: string;
@@ -208,7 +208,7 @@ const ofMembers: readonly Incident[] = [
     name: "leaders that hang again and again",
     members: 3,
     alerts: ["EtcdFrequentElections"],
-    sideEffects: ["EtcdMemberDown", "EtcdNoLeader", "EtcdQuorumLost", "EtcdEventLoopDelay"],
+    sideEffects: ["EtcdMemberDown", "EtcdNoLeader", "EtcdQuorumLost"],
     finding: "frequent leader elections",
     shows: SHOWS.top,
     onEtcd: "alerts",
@@ -233,7 +233,7 @@ const ofMembers: readonly Incident[] = [
     name: "a member that gets little CPU time",
     members: 3,
     alerts: ["EtcdEventLoopDelay"],
-    sideEffects: ["EtcdSlowFsync", "EtcdMemberDown"],
+    sideEffects: ["EtcdMemberDown"],
     finding: "n3 is blocked again and again",
     shows: "swpd",
     setUp: () => ({
@@ -394,7 +394,6 @@ const ofDisks: readonly Incident[] = [
     name: "a disk with 4 IOPS",
     members: 1,
     alerts: ["EtcdSlowFsync"],
-    sideEffects: ["EtcdEventLoopDelay"],
     finding: "has a slow WAL",
     shows: SHOWS.devices,
     onEtcd: "alerts",
@@ -428,7 +427,7 @@ const ofDisks: readonly Incident[] = [
     name: "a frozen store volume during a scrub",
     members: 3,
     alerts: ["EtcdMemberStalled", "EtcdScrubOverdue"],
-    sideEffects: ["EtcdNoLeader", "EtcdEventLoopDelay"],
+    sideEffects: ["EtcdNoLeader"],
     finding: "n3 has (a stalled disk|an overdue scrub)",
     shows: SHOWS.devices,
     degrades: true,

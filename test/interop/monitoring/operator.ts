@@ -16,7 +16,7 @@ export interface Finding {
 export interface Report {
   readonly status: string;
   readonly findings: readonly Finding[];
-  readonly checks: readonly { readonly status: string }[];
+  readonly checks: readonly { readonly check: string; readonly status: string }[];
 }
 
 /** These repeat until they are interrupted, unless they get a count. */
