@@ -26,21 +26,29 @@ const now = Date.now;
 const exit = (): void => void process.kill(process.pid, "SIGTERM");
 let stop = exit;
 process.on("SIGUSR2", () => stop());
-// A read that meets corruption has already stopped the member. The shipped program exits.
+let hasFailed = false;
+// The shipped program exits. The process is reused only if the corruption has stopped the member.
 process.on("uncaughtException", (error) => {
   if (corruptionIn(error) === undefined) throw error;
+  setImmediate(() => {
+    if (hasFailed) return;
+    report(error);
+    process.exit(1);
+  });
 });
 // A listener for a signal does not keep a process alive.
 setInterval(() => {}, 60_000);
 
 for (;;) {
+  hasFailed = false;
   const aheadMs = Number(readFileSync(clockFile, "utf8"));
   Date.now = () => now() + aheadMs;
   const server = await startEtcd(loaded.config, logger, platform).catch(report);
   const stopped = new Promise<void>((resolve) => {
     stop = resolve;
   });
-  if (server !== undefined) await Promise.race([server.failed, stopped]);
+  if (server !== undefined)
+    await Promise.race([server.failed.then(() => (hasFailed = true)), stopped]);
   // A corrupt store fails to commit, but everything is closed.
   await server?.stop().catch(report);
   stop = exit;

@@ -9,8 +9,13 @@ import { basename, join } from "node:path";
 import { promisify } from "node:util";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { errorText } from "../../../src/base/error-text.ts";
+import { sha1 } from "../../../src/base/sha1.ts";
+import { futureVoterId } from "../../../src/core/membership/index.ts";
+import { REJOINS_PER_DAY_MAX } from "../../../src/core/recovery/index.ts";
 import { dataPaths } from "../../../src/member/index.ts";
 import type { RecoverRequest } from "../../../src/offline/recover/recover.ts";
+import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { recordRejoin } from "../../../src/server/bootstrap/rejoined-ids.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { Acknowledged, currentPairs } from "./acknowledged.ts";
@@ -151,8 +156,12 @@ export class LastCopies {
     if (victims.length > 1) await cluster.sameHash();
     // One bit, or many.
     const length = random.pick([1, 512]);
-    for (const at of victims) {
-      const { storeFile } = dataPaths(cluster.member(at).dataDir, undefined);
+    const logged = (at: number, text: RegExp) =>
+      cluster.until(`${text} at member ${at}`, async () => members[at]?.log.match(text)?.[0]);
+    // Two members that stop together cannot rejoin. So the second has its finding first, and must wait.
+    for (const at of victims.toReversed()) {
+      const paths = dataPaths(cluster.member(at).dataDir, undefined);
+      const { storeFile } = paths;
       await cluster.until(
         "committed value",
         async () => readFileSync(storeFile).includes(UNREAD) || undefined,
@@ -160,34 +169,27 @@ export class LastCopies {
       // A page has its checksum once the member has been stopped.
       await members[at]?.stop("SIGTERM");
       overwrite(storeFile, UNREAD, length);
+      if (at > 0) useUpRejoins(paths);
       await members[at]?.start(0);
+      if (at > 0) await logged(at, /the store stays corrupt.*it rejoins when/);
     }
     if (members.length === 1 && length === 1) {
-      await cluster.until(
-        "correction",
-        async () => members[0]?.log.match(/corrected a flipped bit/)?.[0],
-      );
+      await logged(0, /corrected a flipped bit/);
       await writes.write(cluster, 0, random, 11);
       return writes.compact(cluster, 0);
     }
-    const running = members.filter((member) => !member.isDown);
-    const isFound = (at: number): boolean =>
-      /found corruption in the store/.test(members[at]?.log ?? "");
-    const isSettled = (at: number): boolean =>
-      (victims.length > 1 ? /moved the old data aside/ : /the store stays corrupt/).test(
-        members[at]?.log ?? "",
-      );
-    await cluster.until("findings", async () => {
-      for (const member of running) {
-        if (member.isDown && victims.length > 1) await member.start(0);
-      }
-      return (victims.every(isFound) && victims.some(isSettled)) || undefined;
+    await logged(0, /found corruption in the store/);
+    const restart = async (): Promise<void> => {
+      for (const member of victims.length > 1 ? members : [])
+        if (member.isDown) await member.start(0);
+    };
+    const settled = victims.length > 1 ? /moved the old data aside/ : /the store stays corrupt/;
+    await cluster.until(`${settled}`, async () => {
+      await restart();
+      return members[0]?.log.match(settled)?.[0];
     });
     const through = victims.length > 1 ? 2 : 0;
-    await writes.write(cluster, through, random, 2, async () => {
-      for (const member of victims.length > 1 ? running : [])
-        if (member.isDown) await member.start(0);
-    });
+    await writes.write(cluster, through, random, 2, restart);
     writes.compare(await cluster.until("read", () => currentPairs(cluster, through)), "");
   }
 
@@ -242,6 +244,13 @@ export class LastCopies {
   dispose(): Promise<void> {
     return this.#cluster.dispose();
   }
+}
+
+/** Records as many rejoins as a member may have in a day. */
+function useUpRejoins(paths: ReturnType<typeof dataPaths>): void {
+  const unixSeconds = Math.floor(Date.now() / 1000);
+  for (let ago = 1; ago <= REJOINS_PER_DAY_MAX; ago++)
+    recordRejoin(new NodeDisk(), paths, futureVoterId([], unixSeconds - ago, sha1));
 }
 
 async function recoverByCommand(
