@@ -59,6 +59,14 @@ groups:
         annotations:
           summary: "The disk or the main thread of {{ $labels.instance }} is stalled"
           runbook_url: docs/alerts.md#etcdmemberstalled
+      # The reason can change while the fault lasts, which must not restart the wait.
+      - alert: EtcdRedirectingClients
+        expr: max without (reason) (etcdx_redirecting_clients) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot serve, and redirects its clients"
+          runbook_url: docs/alerts.md#etcdredirectingclients
       # A member reports corruption for a day, also after its repair.
       - alert: EtcdCorruptionDetected
         expr: time() - etcdx_corruption_detected_seconds < 86400

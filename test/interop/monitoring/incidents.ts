@@ -545,7 +545,7 @@ const ofRedirects: readonly Incident[] = [
   {
     name: "redirects in a partition",
     members: 3,
-    alerts: ["EtcdNoLeader"],
+    alerts: ["EtcdNoLeader", "EtcdRedirectingClients"],
     finding: "n3 is partitioned",
     shows: "5 packets transmitted",
     degrades: true,
@@ -560,7 +560,7 @@ const ofRedirects: readonly Incident[] = [
   {
     name: "redirects with a frozen WAL volume",
     members: 3,
-    alerts: ["EtcdMemberStalled"],
+    alerts: ["EtcdMemberStalled", "EtcdRedirectingClients"],
     sideEffects: ["EtcdNoLeader"],
     finding: "n3 has a stalled disk",
     shows: SHOWS.devices,

@@ -87,6 +87,15 @@ const cases: readonly [name: string, change: Series, ...alerts: string[]][] = [
   ["stalled store", { etcdx_stall_seconds: 6 }, "EtcdMemberStalled"],
   ["stalled disk", { etcdx_log_write_seconds: 6 }, "EtcdMemberStalled"],
   ["blocked thread", { etcdx_member_silent_seconds: 6 }, "EtcdMemberStalled"],
+  ["brief redirects", { 'etcdx_redirecting_clients reason="lagging"': "0x29 1" }],
+  [
+    "redirects whose reason changes",
+    {
+      'etcdx_redirecting_clients reason="lagging"': "1x29 0",
+      'etcdx_redirecting_clients reason="unreachable"': "0x29 1",
+    },
+    "EtcdRedirectingClients",
+  ],
   [
     "corruption",
     { 'etcdx_corruption_detected_seconds member="a"': NOW - 60 },
