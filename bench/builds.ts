@@ -43,7 +43,7 @@ export function buildTables(comparison: Comparison, rows: string[]): string[] {
   ];
 }
 
-export async function runBuilds(_names: readonly string[], given: Options): Promise<string> {
+export async function runBuilds(_names: readonly string[], given: Options): Promise<void> {
   const options = withItself(given);
   const { comparison: steady, conditions } = await compareSteady(options);
   const { names, starts: saturated } = await compareWorkloads(WORKLOADS, options);
@@ -54,5 +54,6 @@ export async function runBuilds(_names: readonly string[], given: Options): Prom
     [MEASURES.throughput, MEASURES.cpu].map((measure) => workloadRow(name, measure)),
   );
   const head = caption(`${conditions}. The workloads ran on one member`, { names, starts });
-  return [head, ...buildTables({ names, starts }, [...STEADY, ...rows])].join("\n\n");
+  const tables = buildTables({ names, starts }, [...STEADY, ...rows]);
+  console.log(`\n${[head, ...tables].join("\n\n")}\n`);
 }

@@ -35,7 +35,7 @@ interface Bounds {
   readonly missed: number;
 }
 
-export const nodesText = (nodes: number) => `${nodes.toLocaleString("en-US")} nodes`;
+const nodesText = (nodes: number) => `${nodes.toLocaleString("en-US")} nodes`;
 const rowAt = (nodes: number, row: string) => `${nodesText(nodes)}: ${row}`;
 
 /** A run that fails has no figures. That fails the benchmark, but the other runs are still published. */

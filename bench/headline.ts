@@ -3,12 +3,14 @@
 // those may run separately.
 
 import { MEDIAN_ROW } from "./cluster/main.ts";
-import { HIGHEST_ROW, nodesText, readCurve } from "./curve.ts";
+import { readCurve } from "./curve.ts";
 import { type Cells, partOf, rowsOf, table } from "./pages.ts";
 import { NOT_KNOWN } from "./report.ts";
 import { STEADY_ROWS } from "./steady-state.ts";
 
 const { cpu, writeP99, failures } = STEADY_ROWS;
+const LOAD =
+  "Three members serve a simulated Kubernetes control plane, after a warm-up. The table omits results that are too noisy to compare.";
 const CHART = "![Write p99 and CPU time of etcdx and etcd against the load.](bench/curve.svg)";
 const DISTANT = {
   heading: "### distant-50ms",
@@ -28,14 +30,17 @@ function named(name: string, row: Cells | undefined): Cells[] {
   return row ? [[name, ...row.slice(1)]] : [];
 }
 
-function curveRows({ loads, highest }: ReturnType<typeof readCurve>): Cells[] {
+function curveRows({ loads }: ReturnType<typeof readCurve>): Cells[] {
   const all = loads.flatMap(({ nodes, rows }) =>
     rows.map(([name = "", ...cells]) => {
       // Latencies omit failed requests, so those of either server are shown.
       const hasFailures = name.endsWith(failures) && cells.slice(0, 2).some((cell) => cell !== "0");
       const isShown =
         hasFailures || ((name === cpu || name === writeP99) && isKnown([name, ...cells]));
-      return { row: [`${nodesText(nodes)}: ${name}`, ...cells], isShown };
+      return {
+        row: [`${nodes.toLocaleString("en-US")} Kubernetes nodes: ${name}`, ...cells],
+        isShown,
+      };
     }),
   );
   const rows = all.map(({ row }) => row);
@@ -43,7 +48,6 @@ function curveRows({ loads, highest }: ReturnType<typeof readCurve>): Cells[] {
   return [
     ...all.flatMap(({ row, isShown }) => (isShown && row !== worst ? [row] : [])),
     ...named(`worst row, at ${worst?.[0]}`, worst),
-    ...highest.flatMap((row) => (row[0] === HIGHEST_ROW ? [[...row, ""]] : [])),
   ];
 }
 
@@ -73,8 +77,6 @@ export function headline(page: string, machine: string): string {
   const [caption = "", workloads = ""] = partOf(page, "workloads").trim().split("\n\n");
   const [, distant = ""] = page.split(`${DISTANT.heading}\n\n`);
   const [distantCaption = "", distantTable = ""] = distant.split("\n\n");
-  const conditions = curve.caption.slice(0, curve.caption.indexOf(";")).toLowerCase();
-  const load = `The load imitates a Kubernetes control plane, on ${conditions}. Times whose ratio is not known are omitted.`;
   const shared = `Servers and clients share one machine (CPUs: ${cpus}).`;
   const rows = [
     ...(isHere(curve.caption) ? curveRows(curve) : []),
@@ -82,7 +84,7 @@ export function headline(page: string, machine: string): string {
     ...(isHere(distantCaption) ? distantRows(rowsOf(distantTable)) : []),
   ];
   return [
-    ...(isHere(curve.caption) ? [`${shared} ${load}`, CHART] : [shared]),
+    ...(isHere(curve.caption) ? [`${shared} ${LOAD}`, CHART] : [shared]),
     table(["", "etcdx", "etcd", "ratio (95 % interval)"], rows),
   ].join("\n\n");
 }

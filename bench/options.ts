@@ -180,8 +180,8 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   if (values["update-docs"] && (part === "pairs" || part === "pauses")) {
     throw new Error(`the results of "${part}" are not in the manual, so it has no --update-docs`);
   }
-  if (values["update-docs"] && part === "steady") {
-    console.error('Warning: "steady" no longer changes the manual; use "curve --update-docs".');
+  if (values["update-docs"] && (part === "steady" || part === "builds")) {
+    console.error(`Warning: "${part}" no longer changes the manual; use "curve --update-docs".`);
   }
   // The flags of a server may contain commas.
   const against = (values.against ?? (part === "builds" ? [] : ["etcd"])).flatMap((text) =>

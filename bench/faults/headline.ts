@@ -7,7 +7,7 @@ import { HEAD, valuesOf } from "./report.ts";
 /** The rows that the README quotes, with their names there. */
 export const QUOTED_ROWS: ReadonlyMap<string, string> = new Map([
   ["kill-leader", "crashes"],
-  ["transfer", "changes every second"],
+  ["pause-leader", "is paused"],
   ["partition-leader", "is partitioned"],
   ["stalled-wal-leader", "has a stalled WAL disk"],
 ]);

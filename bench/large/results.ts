@@ -3,6 +3,7 @@
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { ETCDX_VERSION } from "../../src/api/versions.ts";
 import { MACHINE, table } from "../pages.ts";
 import type { StepResult } from "./store.ts";
 
@@ -81,5 +82,9 @@ export function lifeTables(all: readonly Life[], subject: string): string {
     return table([TITLES[measure], ...heads], filled);
   });
   const own = lives.filter(({ server }) => server === subject);
-  return [`Single measurements on ${MACHINE}.`, ...tables, ...growth(own)].join("\n\n");
+  return [
+    `Single measurements of etcdx ${ETCDX_VERSION}, on ${MACHINE}.`,
+    ...tables,
+    ...growth(own),
+  ].join("\n\n");
 }

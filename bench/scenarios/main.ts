@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The scenarios: situations that a workload cannot show. See bench/README.md.
 
+import { ETCDX_VERSION } from "../../src/api/versions.ts";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import type { Options } from "../options.ts";
 import { MACHINE } from "../pages.ts";
@@ -85,7 +86,7 @@ async function runScenario(scenario: Scenario, options: Options): Promise<string
 }
 
 export async function runScenarios(names: readonly string[], given: Options): Promise<string> {
-  const sections = [`On ${MACHINE}.`];
+  const sections = [`etcdx ${ETCDX_VERSION}, on ${MACHINE}.`];
   for (const scenario of SCENARIOS.filter(({ name }) => names.includes(name))) {
     const options = optionsOf(scenario, given);
     if (options.commands.length === 0) continue;

@@ -123,9 +123,9 @@ test("the README has the figures of each server in its own column", () => {
   };
   const results = { go: [{ name: "kill-leader", outcomes }], kubernetes: [] };
   const page = mergeComparisons(EMPTY_PAGE, results, ["kill-leader"], "here");
-  const [crash, transfer] = rowsOf(faultHeadline(page));
+  const [crash, pause] = rowsOf(faultHeadline(page));
   expect(crash).toEqual(["crashes", "20 %, 0.1 s", "15.5 %, 0.1 s", "0.4 %, 0.1 s"]);
-  expect(transfer).toContain("not measured");
+  expect(pause).toContain("not measured");
 });
 
 test("several runs give medians and the most lost leases, unless one has failed", () => {

@@ -80,19 +80,28 @@ function pageWithCurve(): string {
 test("the README has the known ratios of the curve, the worst rows, and only figures of one machine", () => {
   const page = pageWithCurve();
   const rows = [
-    ["400 nodes: CPU time of all members, ms/s", "300", "100", "**3.00 (2.93–3.08)**"],
-    ["400 nodes: write, p99, ms", "20", "10", "**2.00 (1.95–2.05)**"],
-    ["2,000 nodes: CPU time of all members, ms/s", "600", "600", "1.00 (0.98–1.03), level"],
-    ["2,000 nodes: write, p99, ms", "20", "50", "**0.40 (0.39–0.41)**"],
-    ["5,000 nodes: CPU time of all members, ms/s", "1,200", "1,500", "**0.80 (0.78–0.82)**"],
-    ["5,000 nodes: write, p99, ms", "50", "200", "**0.25 (0.24–0.26)**"],
-    ["worst row, at 2,000 nodes: get, p99, ms", "12", "1", "**12.00 (11.71–12.30)**"],
-    [HIGHEST_ROW, "4,500", "1,800", ""],
+    ["400 Kubernetes nodes: CPU time of all members, ms/s", "300", "100", "**3.00 (2.93–3.08)**"],
+    ["400 Kubernetes nodes: write, p99, ms", "20", "10", "**2.00 (1.95–2.05)**"],
+    [
+      "2,000 Kubernetes nodes: CPU time of all members, ms/s",
+      "600",
+      "600",
+      "1.00 (0.98–1.03), level",
+    ],
+    ["2,000 Kubernetes nodes: write, p99, ms", "20", "50", "**0.40 (0.39–0.41)**"],
+    [
+      "5,000 Kubernetes nodes: CPU time of all members, ms/s",
+      "1,200",
+      "1,500",
+      "**0.80 (0.78–0.82)**",
+    ],
+    ["5,000 Kubernetes nodes: write, p99, ms", "50", "200", "**0.25 (0.24–0.26)**"],
+    ["worst row, at 2,000 Kubernetes nodes: get, p99, ms", "12", "1", "**12.00 (11.71–12.30)**"],
     ["saturation: median throughput of 3 workloads", "", "", "**3.00 (2.93–3.08)**"],
     ["saturation, worst row: `y`, operations/s", "1", "2", "**0.50 (0.49–0.51)**"],
   ];
   expect(rowsOf(headline(page, MACHINE))).toEqual(rows);
-  expect(rowsOf(headline(page.replace(MACHINE, "2 × Z80"), MACHINE))).toEqual(rows.slice(8));
+  expect(rowsOf(headline(page.replace(MACHINE, "2 × Z80"), MACHINE))).toEqual(rows.slice(7));
   expect(rowsOf(headline(page.replace(process.versions.node, "26.0.0"), MACHINE))).toEqual(rows);
   const unknown = ratioCell([0.1, 0.4, 1.2]);
   expect(unknown).toMatch(/\), not known$/);
@@ -100,20 +109,20 @@ test("the README has the known ratios of the curve, the worst rows, and only fig
   expect(rowsOf(headline(noisy, MACHINE))).toEqual(rows.slice(1));
   const failed = page.replace("| failed requests | 0 |", "| failed requests | 7 |");
   const shown = rowsOf(headline(failed, MACHINE));
-  expect(shown[2]).toEqual(["400 nodes: failed requests", "7", "0", ""]);
+  expect(shown[2]).toEqual(["400 Kubernetes nodes: failed requests", "7", "0", ""]);
   const ofBoth = page.replace(
     "| failed requests | 0 | 0 |  |",
     `| failed requests | 7 | 3 | ${unknown} |`,
   );
   expect(rowsOf(headline(ofBoth, MACHINE))[2]).toEqual([
-    "400 nodes: failed requests",
+    "400 Kubernetes nodes: failed requests",
     "7",
     "3",
     unknown,
   ]);
   const ofEtcd = page.replace("| failed requests | 0 | 0 |", "| failed requests | 0 | 7 |");
   expect(rowsOf(headline(ofEtcd, MACHINE))[2]).toEqual([
-    "400 nodes: failed requests",
+    "400 Kubernetes nodes: failed requests",
     "0",
     "7",
     "",
@@ -204,7 +213,6 @@ test.each([
   ["README.md", "results"],
   ["bench/README.md", "curve"],
   ["bench/README.md", "workloads"],
-  ["bench/README.md", "builds"],
   ["bench/README.md", "scenarios"],
 ])("%s has a place for the %s", (path, part) => {
   const page = readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
