@@ -1,5 +1,7 @@
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
+import { WORKERS_MAX } from "./test/support/harness/free-port.ts";
 import { LeftOutReporter } from "./test/support/harness/left-out-reporter.ts";
 import { isThorough } from "./test/support/harness/thorough.ts";
 
@@ -13,7 +15,6 @@ const WITH_PROCESSES = [
   "src/server/assembly/reconfigure.test.ts",
 ];
 const FRESH_BUILD = "test/support/harness/fresh-build.ts";
-const BENCH = "bench/tests/*.test.ts";
 const KUBEADM = "test/kubernetes/kubeadm.test.ts";
 const ON_NODE = {
   testTimeout: 900_000,
@@ -27,18 +28,13 @@ const project = (name: string, test: object) => ({
   test: { name, ...test },
 });
 
-/** `npm test` stays under five minutes without these. */
-const SLOW_INTEGRATION =
-  "integration/{audit,conformance,deploy,docs,e2e,flags,golden,hostile,package,releases,top}";
-const isQuick = !isThorough && process.env["npm_lifecycle_event"] === "test";
-/** A run of single files needs no reminder of the others. */
-const notInNpmTest = isQuick
-  ? [
-      `test/${SLOW_INTEGRATION} and bench/tests: npm run test:integration`,
-      "the projects interop, stress, kubernetes, installed and release: npm run test:<project>",
-      "a part of the cases wherever there are very many: THOROUGH=1 takes all",
-    ]
-  : [];
+/** The project `slow`: the integration tests that `npm test` has no time for. */
+const SLOW = [
+  testsIn(
+    "integration/{audit,conformance,deploy,docs,e2e,flags,golden,hostile,package,releases,top}",
+  ),
+  "bench/tests/*.test.ts",
+];
 
 export default defineConfig({
   resolve: {
@@ -60,10 +56,11 @@ export default defineConfig({
       // With all cases, one model takes minutes of CPU time.
       project("sim", { include: [testsIn("sim")], ...(isThorough && { testTimeout: 600_000 }) }),
       project("integration", {
-        include: [testsIn("integration"), BENCH, ...WITH_PROCESSES],
-        exclude: isQuick ? [testsIn(SLOW_INTEGRATION), BENCH] : [],
+        include: [testsIn("integration"), ...WITH_PROCESSES],
+        exclude: SLOW,
         globalSetup: [FRESH_BUILD],
       }),
+      project("slow", { include: SLOW, globalSetup: [FRESH_BUILD] }),
       project("stress", {
         include: [testsIn("stress")],
         globalSetup: [FRESH_BUILD],
@@ -96,13 +93,13 @@ export default defineConfig({
     hookTimeout: 120_000,
     expect: { poll: { timeout: 60_000 } },
     pool: "forks",
-    maxWorkers: 2,
+    maxWorkers: Math.min(availableParallelism(), WORKERS_MAX),
     // A process per worker and not per file: 250 starts, and as many readings of the same modules, are
     // a third of the whole run. Tests leave nothing behind that another could see.
     isolate: false,
     // These lines come at the end, all together.
     onConsoleLog: (text) => !text.startsWith("left out: "),
-    reporters: ["default", new LeftOutReporter(notInNpmTest)],
+    reporters: ["default", new LeftOutReporter()],
     coverage: {
       include: ["src/**/*.ts"],
       exclude: ["src/api/gen", "**/testing"],

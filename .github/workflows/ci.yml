@@ -15,7 +15,7 @@ permissions:
 jobs:
   gate:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ github.event_name == 'schedule' && 300 || 60 }}
+    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 60 }}
     concurrency:
       group: gate-${{ github.event_name }}-${{ github.ref }}
       cancel-in-progress: ${{ github.event_name == 'pull_request' }}

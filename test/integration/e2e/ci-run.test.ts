@@ -79,7 +79,7 @@ test.each([
   writeFileSync(
     join(directory, "vitest.config.mjs"),
     `import { LeftOutReporter } from ${reporter};
-    export default { test: { globals: true, reporters: [new LeftOutReporter([])] } };`,
+    export default { test: { globals: true, reporters: [new LeftOutReporter()] } };`,
   );
   const words = [join(root, "node_modules/vitest/vitest.mjs"), "run", "-t", title];
   const env = { PATH: process.env["PATH"], FORBID_SKIPS: "1" };

@@ -7,9 +7,10 @@ import { createServer } from "node:net";
 const portFirst = 11_000;
 const portLimit = 32_000;
 const attemptsMax = 50;
-/** Test workers run side by side: each takes every fourth port. */
-const workers = 4;
-const worker = Number(process.env["VITEST_POOL_ID"] ?? 0) % workers;
+export const WORKERS_MAX = 4;
+/** Each test worker has its own share of the ports. Scripts that run beside them have the share 0. */
+const shares = WORKERS_MAX + 1;
+const share = Number(process.env["VITEST_POOL_ID"] ?? 0) % shares;
 /** A port given lately may not be in use yet. */
 const recentMax = 1000;
 const recent = new Set<number>();
@@ -35,7 +36,7 @@ function isFree(port: number): Promise<boolean> {
  */
 export async function freePort(): Promise<number> {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    const port = portFirst + worker + workers * randomInt((portLimit - portFirst) / workers);
+    const port = portFirst + share + shares * randomInt((portLimit - portFirst) / shares);
     const end = port % SERIES_APART;
     if (recent.has(port) || isReserved(port) || (end >= seriesFirst && end < seriesLimit)) continue;
     recent.add(port);
@@ -51,7 +52,7 @@ export async function freePort(): Promise<number> {
  */
 export async function freeSeries(): Promise<number> {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    const pair = worker + workers * randomInt((seriesLimit - seriesFirst) / 2 / workers);
+    const pair = share + shares * randomInt((seriesLimit - seriesFirst) / 2 / shares);
     const end = seriesFirst + 2 * pair;
     if (recent.has(end)) continue;
     recent.add(end);

@@ -11,15 +11,9 @@ type ConsoleLog = Parameters<NonNullable<Reporter["onUserConsoleLog"]>>[0];
  * `-t` selects no test, as after a title has changed.
  */
 export class LeftOutReporter implements Reporter {
-  /** Tests that this run skips before any file is loaded. */
-  readonly #always: readonly string[];
   /** By the file's task. */
   readonly #reasons = new Map<string, Set<string>>();
   #vitest: Vitest | undefined;
-
-  constructor(always: readonly string[]) {
-    this.#always = always;
-  }
 
   onInit(vitest: Vitest): void {
     this.#vitest = vitest;
@@ -52,11 +46,11 @@ export class LeftOutReporter implements Reporter {
       const reasons = [...(this.#reasons.get(module.id) ?? ["no reason given"])].join("; ");
       return [`${count || "some"} of ${relative(process.cwd(), module.moduleId)}: ${reasons}`];
     });
-    const all = [...lines.sort(), ...this.#always];
+    lines.sort();
     // CI has every program, and runs what root cannot test as another user.
     const gaps = lines.filter((line) => !line.endsWith(": the superuser may do everything"));
-    if (all.length > 0)
-      console.log(`\nTests left out:\n${all.map((line) => `  ${line}\n`).join("")}`);
+    if (lines.length > 0)
+      console.log(`\nTests left out:\n${lines.map((line) => `  ${line}\n`).join("")}`);
     if (gaps.length === 0 || process.env["FORBID_SKIPS"] !== "1") return;
     for (const gap of gaps) reportSkipped(gap);
     if (outcome === "passed" && errors.length === 0) process.exitCode ||= SKIPPED_CODE;
