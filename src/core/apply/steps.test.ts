@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
+import { sampleOf } from "../../../test/support/harness/thorough.ts";
 import {
   type Compare,
   LeaseGrantRequest,
@@ -112,33 +113,36 @@ const eventsOf = (events: readonly StoredEvent[]): string[] =>
 
 const errorOf = (result: ApplyResult): string => (result.kind === "error" ? result.error : "");
 
-test.each([1, 2, 3])("steps and skipped responses change no state or error (seed %i)", (seed) => {
-  const random = new SeededRandom(seed);
-  const [whole, sliced, silent] = [new Member(1000), new Member(1), new Member(2)];
-  let interruptions = 0;
-  for (let round = 0; round < 120; round++) {
-    const request = randomRequest(random, whole.store.currentRevision);
-    const before = whole.view;
-    const expected = whole.applier.apply(request, 0);
-    const events: StoredEvent[] = [];
-    let progress = sliced.applier.begin(request, 0, ORIGIN, Number.POSITIVE_INFINITY);
-    for (; progress.kind === "inProgress"; progress = progress.step()) {
-      if (sliced.store.hasPartialWrite) interruptions++;
-      events.push(...sliced.applier.takeEarlyEvents());
-      expect(sliced.view).toBe(before);
+test.each(sampleOf([1, 2, 3], 3))(
+  "steps and skipped responses change no state or error (seed %i)",
+  (seed) => {
+    const random = new SeededRandom(seed);
+    const [whole, sliced, silent] = [new Member(1000), new Member(1), new Member(2)];
+    let interruptions = 0;
+    for (let round = 0; round < 120; round++) {
+      const request = randomRequest(random, whole.store.currentRevision);
+      const before = whole.view;
+      const expected = whole.applier.apply(request, 0);
+      const events: StoredEvent[] = [];
+      let progress = sliced.applier.begin(request, 0, ORIGIN, Number.POSITIVE_INFINITY);
+      for (; progress.kind === "inProgress"; progress = progress.step()) {
+        if (sliced.store.hasPartialWrite) interruptions++;
+        events.push(...sliced.applier.takeEarlyEvents());
+        expect(sliced.view).toBe(before);
+      }
+      expect(shown(progress)).toBe(shown(expected));
+      const wholeEvents = eventsOf(whole.applier.takeEvents());
+      expect(eventsOf([...events, ...sliced.applier.takeEvents()])).toEqual(wholeEvents);
+      const responseBytes = random.chance(50) ? 0 : 200;
+      const unanswered = silent.applier.apply(request, 0, ORIGIN, responseBytes);
+      expect(errorOf(unanswered)).toBe(errorOf(expected));
+      expect(eventsOf(silent.applier.takeEvents())).toEqual(wholeEvents);
     }
-    expect(shown(progress)).toBe(shown(expected));
-    const wholeEvents = eventsOf(whole.applier.takeEvents());
-    expect(eventsOf([...events, ...sliced.applier.takeEvents()])).toEqual(wholeEvents);
-    const responseBytes = random.chance(50) ? 0 : 200;
-    const unanswered = silent.applier.apply(request, 0, ORIGIN, responseBytes);
-    expect(errorOf(unanswered)).toBe(errorOf(expected));
-    expect(eventsOf(silent.applier.takeEvents())).toEqual(wholeEvents);
-  }
-  expect(interruptions).toBeGreaterThan(100);
-  expect(sliced.rows).toEqual(whole.rows);
-  expect(silent.rows).toEqual(whole.rows);
-});
+    expect(interruptions).toBeGreaterThan(100);
+    expect(sliced.rows).toEqual(whole.rows);
+    expect(silent.rows).toEqual(whole.rows);
+  },
+);
 
 function filled(keys: number, keysPerStep: number): Member {
   const member = new Member(keysPerStep);

@@ -21,11 +21,10 @@ const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1"
 /** The state has the effects of all entries up to its boundary, and of none after it. */
 function expectPrefix(backend: Backend): void {
   const last = backend.boundary.consistentIndex;
-  let rows = 0;
-  backend.forEach("key", (key) => {
-    expect(Buffer.from(key).readBigUInt64BE()).toBe(BigInt(++rows));
-  });
-  expect(rows).toBe(last);
+  const rows: number[] = [];
+  backend.forEach("key", (key) => rows.push(Number(Buffer.from(key).readBigUInt64BE())));
+  expect(rows.find((row, at) => row !== at + 1)).toBeUndefined();
+  expect(rows.length).toBe(last);
   const alarms: string[] = [];
   backend.forEach("alarm", (key) => alarms.push(text(key)));
   expect(alarms).toEqual(last === 0 ? [] : [String(last)]);
@@ -45,11 +44,10 @@ function expectIndex(backend: Backend, last: number): void {
   }
   const found = new Map<string, number>();
   backend.forEach("head", (key, value) => found.set(text(key), Number(text(value))));
-  for (const [key, entry] of newest) expect(found.get(key)).toBeGreaterThanOrEqual(entry);
-  for (const [key, entry] of found) {
-    expect(String((entry * 7919) % 1000)).toBe(key);
-    expect(entry).toBeLessThanOrEqual(last);
-  }
+  expect([...newest].filter(([key, entry]) => !((found.get(key) ?? 0) >= entry))).toEqual([]);
+  expect(
+    [...found].filter(([key, entry]) => String((entry * 7919) % 1000) !== key || entry > last),
+  ).toEqual([]);
 }
 
 /** Runs the child until it has made this many commits, kills it, and returns its last report. */
