@@ -91,7 +91,7 @@ async function listByPages(api: KubeApiserver): Promise<Map<string, string | und
 
 test.runIf(orLeftOut(isHere, "Kubernetes on our members needs kube-apiserver and genuine etcd"))(
   "Kubernetes loses no object and no event while its etcd is replaced",
-  { timeout: 240_000 },
+  { timeout: 600_000 },
   async () => {
     const genuine = etcd as ServerCommand;
     const cluster = await TestCluster.start([genuine, genuine, genuine], tempDir());

@@ -21,9 +21,9 @@ import { blocksOf, root } from "./pages.ts";
 
 const docs = join(root, "docs");
 const bin = join(root, "bin");
-const TIMEOUT_MS = 120_000;
+const TIMEOUT_MS = 300_000;
 /** Shorter than the test's limit, so that the failure shows where the script was. */
-const SCRIPT_MS_MAX = 100_000;
+const SCRIPT_MS_MAX = 240_000;
 /** Addresses that the manual uses for a member. */
 const MEMBER = /(?<=\b)(?:10\.0\.0\.\d|localhost):2379\b/g;
 

@@ -7,6 +7,7 @@ import {
   MaintenanceService,
 } from "../../../src/api/gen/etcdserverpb.ts";
 import type { GrpcClient } from "../../support/harness/grpc-client.ts";
+import { metricIn, metricsText } from "../../support/harness/metrics.ts";
 import type { ServerProcess } from "../../support/harness/server-process.ts";
 
 export const MIB = 2 ** 20;
@@ -42,8 +43,8 @@ export function defragment(client: GrpcClient): Promise<boolean> {
 
 /** From the metrics of the alert EtcdNoSpaceForCopy; NaN for a server that lacks them. */
 export async function sizesOf({ url }: ServerProcess) {
-  const text = await (await fetch(`${url}/metrics`)).text();
-  const value = (name: string): number => Number(new RegExp(`^${name} (.*)$`, "m").exec(text)?.[1]);
+  const text = await metricsText(url);
+  const value = (name: string): number => metricIn(text, name);
   const fileBytes = value("etcdx_store_file_bytes");
   const dataBytes = value("etcd_mvcc_db_total_size_in_use_in_bytes");
   return {
@@ -51,6 +52,6 @@ export async function sizesOf({ url }: ServerProcess) {
     dataBytes,
     pagesBytes: fileBytes - value("etcd_mvcc_db_total_size_in_bytes") + dataBytes,
     freeBytes: value("etcdx_disk_limit_bytes") - value("etcdx_disk_used_bytes"),
-    snapshots: value("etcd_network_snapshot_receive_success.*"),
+    snapshots: value("etcd_network_snapshot_receive_success"),
   };
 }
