@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Takes three members, each with its store and its WAL on one small volume, through what can fill it.
 
+import { globSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
@@ -40,6 +41,9 @@ export interface VolumeCase {
 const MEMBERS = [0, 1, 2];
 const LAGGING = 2;
 const LIVE_SHARE = 0.85;
+/** What is written beside each defragmentation, of the quota. A slow copy must not get more. */
+const BESIDE_COPY_SHARE = 0.02;
+const PURGE_MS_MAX = 120_000;
 const DELETED_SHARE = 0.1;
 /** The history between two compactions, of the quota. */
 const HISTORY_SHARE = 0.1;
@@ -55,22 +59,32 @@ export const SNAPSHOT_FLAGS = [
   `--snapshot-count=${SNAPSHOT_COUNT}`,
   `--snapshot-catchup-entries=${SNAPSHOT_COUNT}`,
 ];
-/** A busy machine causes neither warnings nor elections. */
-export const QUIET_FLAGS = [
-  "--warning-apply-duration=1m",
-  "--warning-unary-request-duration=1m",
-  "--election-timeout=5000",
-];
+/** A busy machine causes no warnings. */
+export const QUIET_FLAGS = ["--warning-apply-duration=1m", "--warning-unary-request-duration=1m"];
+
+/** Appends entries that change nothing, until the running members have recorded a Raft snapshot. */
+function causeSnapshots(cluster: TestCluster): Promise<void> {
+  return cluster.ask(0, async (client) => {
+    for (let entry = 0; entry < 4 * SNAPSHOT_COUNT; entry++)
+      await client.unary(KVService.deleteRange, { key: Buffer.from("absent") });
+  });
+}
+
+/** Members purge WAL segments every 30 s, and one segment can decide whether a copy fits. */
+async function awaitPurge(cluster: TestCluster): Promise<void> {
+  const isPurged = async () =>
+    cluster.members.every(({ dataDir }) => globSync(`${dataDir}/member/wal/*.wal`).length === 1) ||
+    undefined;
+  if (await isPurged()) return;
+  await causeSnapshots(cluster);
+  await cluster.until("purge of the WAL", isPurged, PURGE_MS_MAX);
+}
 
 /** Stops a follower until it needs a Raft snapshot. False if it cannot save that. */
 export async function catchUp(cluster: TestCluster, at: number): Promise<boolean> {
   // At full size on a busy machine, a graceful stop can take longer than the harness waits.
   await cluster.kill(at);
-  const key = Buffer.from("absent");
-  await cluster.ask(0, async (client) => {
-    for (let entry = 0; entry < 4 * SNAPSHOT_COUNT; entry++)
-      await client.unary(KVService.deleteRange, { key });
-  });
+  await causeSnapshots(cluster);
   const { raftIndex } = await cluster.status(0);
   await cluster.begin(at);
   const lagging = cluster.member(at).process as ServerProcess;
@@ -136,11 +150,12 @@ export class VolumeRun {
   }
 
   async take(step: Step): Promise<StepResult> {
+    await awaitPurge(this.#cluster);
     const before = await Promise.all(this.#cluster.processes.map(sizesOf));
     const wasWarned = before.some((each) => each.freeBytes < secondCopyBytes(each.pagesBytes));
     const steps = {
       fill: () => this.#fill(),
-      defrag: () => this.#defragment(),
+      defrag: () => this.#defragmentAll(BESIDE_COPY_SHARE * this.#case.quotaBytes),
       backup: () => this.#stallBackup(),
       snapshot: () => catchUp(this.#cluster, LAGGING),
     };
@@ -195,18 +210,15 @@ export class VolumeRun {
     return true;
   }
 
-  async #defragment(): Promise<boolean> {
-    let isDone = false;
-    const defragmenting = this.#defragmentAll().finally(() => {
-      isDone = true;
-    });
-    const [haveFitted] = await Promise.all([defragmenting, this.#overwrite(() => isDone, 100)]);
-    return haveFitted;
-  }
-
-  async #defragmentAll(): Promise<boolean> {
+  async #defragmentAll(besideBytes = 0): Promise<boolean> {
     const results: boolean[] = [];
-    for (const at of MEMBERS) results.push(await this.#cluster.ask(at, defragment));
+    for (const at of MEMBERS) {
+      const [hasFitted] = await Promise.all([
+        this.#cluster.ask(at, defragment),
+        this.#overwrite((bytes) => bytes >= besideBytes, 100),
+      ]);
+      results.push(hasFitted);
+    }
     return !results.includes(false);
   }
 
