@@ -77,6 +77,9 @@ export default defineConfig({
       // Packing rebuilds `dist`, so this runs alone, after all others.
       project("installed", {
         include: [testsIn("installed")],
+        // Packing and installing take a minute on an idle machine.
+        hookTimeout: 600_000,
+        testTimeout: 300_000,
         globalSetup: [FRESH_BUILD],
         sequence: { groupOrder: 1 },
       }),
