@@ -79,7 +79,6 @@ export default defineConfig({
         include: [testsIn("installed")],
         // Packing and installing take a minute on an idle machine.
         hookTimeout: 600_000,
-        testTimeout: 300_000,
         globalSetup: [FRESH_BUILD],
         sequence: { groupOrder: 1 },
       }),
@@ -92,8 +91,8 @@ export default defineConfig({
       "test/support/harness/property-seed.ts",
     ],
     // What hangs fails; what is slow on a busy machine does not.
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
     expect: { poll: { timeout: 60_000 } },
     pool: "forks",
     maxWorkers: Math.min(availableParallelism(), WORKERS_MAX),

@@ -189,8 +189,7 @@ test("messages reach the other member in both directions, in their order", async
 });
 
 test("large and small entries arrive whole over a stream", async () => {
-  const [one, two] = await linked();
-  await attached(one, two);
+  // First, since a stream would time out while this blocks the thread.
   const sent = [[0, 3], [3_000_000], [40_000, 0, 1, 70_000], [600, 600]].map((sizes) => {
     const entries = sizes.map((length, index) => {
       const data = Uint8Array.from({ length }, (_, at) => (at % 251) + index);
@@ -198,6 +197,8 @@ test("large and small entries arrive whole over a stream", async () => {
     });
     return createMessage({ type: MessageType.MsgApp, from: 1n, to: 2n, term: 1, entries });
   });
+  const [one, two] = await linked();
+  await attached(one, two);
   one.transport.send(sent);
   await two.until(() => two.received.length === sent.length);
   const text = (message: Message): string =>

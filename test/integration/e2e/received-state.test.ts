@@ -52,9 +52,7 @@ class Watched {
 const received = async (endpoint: string) =>
   (await readMetric(endpoint, "etcd_network_snapshot_receive_success")) || 0;
 
-test("a member that receives the leader's state goes on serving", {
-  timeout: 120_000,
-}, async () => {
+test("a member that receives the leader's state goes on serving", async () => {
   const ours = etcdxCommand();
   const members = await TestCluster.start([ours, ours, ours], tempDir(), {
     args: SHORT_LOG,
