@@ -50,8 +50,8 @@ export const MUTATIONS: readonly Mutation[] = [
     edits: [
       raft(
         "raft.ts",
-        "if (AFTER_APPEND_TYPES.has(type)) {",
-        "if (AFTER_APPEND_TYPES.has(type) && " +
+        "if (claimsUnstored || AFTER_APPEND_TYPES.has(type)) {",
+        "if (claimsUnstored || AFTER_APPEND_TYPES.has(type) && " +
           "(type !== T.MsgAppResp || message.to === this.id)) {",
       ),
     ],
