@@ -78,17 +78,13 @@ metadata:
 
 {{/*
 A registry replaces the host of the default image. A user's repository keeps its host, as pull-through caches need.
-The default is written into the values for a parent's templates, which Helm renders after these unless they are nested deeper.
+Older Helm may have stored the default with the mark isDefault, which then outlasts a change of the repository.
 */}}
 {{- define "etcdx.image" -}}
 {{- $image := .Values.image }}
-{{- if not $image.repository }}
-{{- $_ := set $image "isDefault" true }}
-{{- $_ := set $image "repository" .Chart.Annotations.image }}
-{{- end }}
-{{- $repository := $image.repository }}
+{{- $repository := $image.repository | default .Chart.Annotations.image }}
 {{- with (include "etcdx.global" . | fromJson).imageRegistry | default $image.registry }}
-{{- if $image.isDefault }}
+{{- if or (not $image.repository) (and $image.isDefault (eq $repository $.Chart.Annotations.image)) }}
 {{- $repository = regexReplaceAll "^([^/]*[.:][^/]*|localhost)/" $repository "" }}
 {{- end }}
 {{- trimSuffix "/" . }}/
