@@ -8,6 +8,7 @@ const BLOCKED = {
   ...{ term: 1, leader: 2n, isLeader: false, committedIndex: 5, appliedIndex: 5 },
   timeoutAtMs: 1 as number | undefined,
   servesReads: false,
+  arrivedBytes: 7,
 };
 
 /** A follower whose stream of appends from member 2 has just timed out. */
@@ -19,6 +20,7 @@ function follower() {
   const { stop } = new AppendMonitor({
     replica: { status: () => state, read: (waiter) => state.servesReads && waiter.serve() },
     appendTimeoutAtMs: (id) => (id === 2n ? state.timeoutAtMs : undefined),
+    arrivedBytes: () => state.arrivedBytes,
     blocked,
     timers: systemTimers,
     logger: { enabled: () => true, log },
@@ -62,5 +64,16 @@ test("after a successful read, only another timeout counts", () => {
   expect(blocked).not.toHaveBeenCalled();
   state.timeoutAtMs = 2;
   vi.advanceTimersByTime(2500);
+  expect(blocked).toHaveBeenCalledOnce();
+});
+
+test("the wait begins again whenever bytes arrive", () => {
+  const { state, blocked } = follower();
+  for (let step = 0; step < 10; step++) {
+    state.arrivedBytes += 1000;
+    vi.advanceTimersByTime(2000);
+  }
+  expect(blocked).not.toHaveBeenCalled();
+  vi.advanceTimersByTime(500);
   expect(blocked).toHaveBeenCalledOnce();
 });

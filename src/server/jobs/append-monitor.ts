@@ -16,6 +16,8 @@ export interface AppendMonitorOptions {
   readonly replica: Pick<ReplicaHandle, "status" | "read">;
   /** When a member's stream of appends last timed out, if its stream of heartbeats has outlasted that. */
   readonly appendTimeoutAtMs: (id: bigint) => number | undefined;
+  /** Changes while entries or a Raft snapshot arrive from a member. */
+  readonly arrivedBytes: (id: bigint) => number;
   /** The leader's entries do not arrive: called repeatedly until they do. */
   readonly blocked: () => void;
   readonly timers: Timers;
@@ -27,6 +29,7 @@ export class AppendMonitor {
   readonly #options: AppendMonitorOptions;
   readonly stop: Cancel;
   #timeoutAtMs: number | undefined;
+  #arrivedBytes = 0;
   #waiting: { readonly committedIndex: number; checks: number } | undefined;
 
   constructor(options: AppendMonitorOptions) {
@@ -45,6 +48,10 @@ export class AppendMonitor {
     if (timeoutAtMs !== this.#timeoutAtMs) this.#waiting ??= { committedIndex, checks: 0 };
     this.#timeoutAtMs = timeoutAtMs;
     if (this.#waiting === undefined) return;
+    // On a slow link, one message can take longer than the wait.
+    const arrivedBytes = this.#options.arrivedBytes(leader);
+    if (arrivedBytes !== this.#arrivedBytes) this.#waiting.checks = 0;
+    this.#arrivedBytes = arrivedBytes;
     const checks = this.#waiting.checks++;
     // A linearizable read needs only small messages, and succeeds if no entry is missing.
     replica.read({ serve: () => this.#caughtUp(), unserved: () => {} });

@@ -5,7 +5,7 @@ import { errorText } from "../../base/error-text.ts";
 import { errorCode } from "../../base/system-error.ts";
 import type { Message } from "../../core/raft/index.ts";
 import { type BytesSink, ChunkedBody } from "./chunked-body.ts";
-import { FrameDecoder, type StreamKind } from "./frames.ts";
+import { FrameDecoder, linkHeartbeats, type StreamKind } from "./frames.ts";
 import { type PeerIdentity, requestHeaders, VERSION_HEADER } from "./headers.ts";
 import type { PeerClient } from "./peer-request.ts";
 import type { PeerStatus } from "./peer-status.ts";
@@ -48,6 +48,8 @@ export class IncomingStream {
   /** When the last stream was opened, and when an open one last ended for lack of data; monotonic. */
   openedAtMs = 0;
   timeoutAtMs = 0;
+  /** The bytes of all streams so far, without single link heartbeats, which pass any link. */
+  messageBytes = 0;
   readonly #kind: StreamKind;
   readonly #options: IncomingStreamOptions;
   readonly #log: StreamLog;
@@ -127,6 +129,7 @@ export class IncomingStream {
     const decode: BytesSink = (bytes, start, end) => {
       status.activate();
       received(end - start);
+      if (end - start > linkHeartbeats[this.#kind].length) this.messageBytes += end - start;
       decoder.push(bytes, start, end);
     };
     const isChunked = /chunked/i.test(response.headers["transfer-encoding"] ?? "");

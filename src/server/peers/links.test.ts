@@ -3,7 +3,7 @@
 // Members on loopback that exchange messages, and messages from strangers.
 
 import { once } from "node:events";
-import { createServer, type Server, type ServerResponse } from "node:http";
+import { createServer, request as httpRequest, type Server, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { setImmediate as nextIteration } from "node:timers/promises";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
@@ -19,7 +19,7 @@ import {
 } from "../../core/raft/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import type { ArrivingState } from "../bootstrap/index.ts";
-import { FrameDecoder, renewalsMessage, type StreamKind } from "./frames.ts";
+import { FrameDecoder, linkHeartbeats, renewalsMessage, type StreamKind } from "./frames.ts";
 import { type PeerIdentity, requestHeaders, VERSION_HEADER } from "./headers.ts";
 import { STREAM_BYTES_MAX } from "./outgoing-stream.ts";
 import { PeerClient, readWhole } from "./peer-request.ts";
@@ -357,6 +357,33 @@ test("a timeout of the stream of appends is reported while the stream of heartbe
   await two.accept("message");
   await eventually(two.isActive);
   expect(one.transport.appendTimeoutAtMs(2n)).toBeUndefined();
+});
+
+test("a part of an append counts as arrived, but a link heartbeat does not", async () => {
+  const one = await Node.start(1n);
+  const appends = await (await scriptedPeer(one)).accept("msgapp");
+  await new Promise((written) => appends.write(linkHeartbeats.msgapp, written));
+  appends.write(Buffer.from(frameOf("msgapp", append)).subarray(0, 10));
+  await eventually(() => one.transport.arrivedBytes(2n) >= 10);
+  expect([one.transport.arrivedBytes(2n), one.received]).toEqual([10, []]);
+});
+
+test.each(["/raft", "/raft/snapshot"])("a part of a post to %s counts as arrived", async (path) => {
+  const one = await Node.start(1n);
+  await scriptedPeer(one);
+  const onPost = vi.spyOn(one.transport, "onPost");
+  const headers = {
+    ...requestHeaders({ ...one.transport.own, memberId: 2n }, 1n),
+    "content-length": 100,
+  };
+  const post = httpRequest(one.url + path, { method: "POST", headers }).on("error", () => {});
+  post.flushHeaders();
+  await eventually(() => onPost.mock.calls.length > 0);
+  expect(one.transport.arrivedBytes(2n)).toBe(0);
+  post.write(Buffer.alloc(4));
+  await eventually(() => one.transport.arrivedBytes(2n) === 4);
+  post.destroy();
+  await eventually(() => one.transport.arrivedBytes(2n) === 0);
 });
 
 test("a member whose streams and port are closed is reported as gone", async () => {

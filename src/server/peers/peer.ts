@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { bytesIn } from "../../base/bytes.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import { encodeMessage, type Message, MessageType, messagePieces } from "../../core/raft/index.ts";
@@ -42,6 +42,8 @@ export class Peer {
   readonly #posts: Pipeline;
   readonly #incoming: readonly [messages: IncomingStream, appends: IncomingStream];
   readonly #prober: Prober;
+  /** For each post of the peer that is being read: how much has arrived since its header. */
+  readonly #arriving = new Set<() => number>();
   #reportsGone = false;
 
   constructor(options: PeerOptions) {
@@ -83,6 +85,22 @@ export class Peer {
   get appendTimeoutAtMs(): number | undefined {
     const [{ isOpen, openedAtMs }, { timeoutAtMs }] = this.#incoming;
     return isOpen && openedAtMs < timeoutAtMs ? timeoutAtMs : undefined;
+  }
+
+  /** Changes while entries or a Raft snapshot arrive from the peer, also within one message. */
+  get arrivedBytes(): number {
+    return [...this.#arriving].reduce(
+      (sum, bytes) => sum + bytes(),
+      this.#incoming[1].messageBytes,
+    );
+  }
+
+  /** The peer has begun to post a message or a Raft snapshot. */
+  onPost({ socket }: IncomingMessage, response: ServerResponse): void {
+    const before = socket.bytesRead;
+    const bytes = (): number => socket.bytesRead - before;
+    this.#arriving.add(bytes);
+    response.once("close", () => this.#arriving.delete(bytes));
   }
 
   /** Sends the messages of one iteration; those that cannot be sent are dropped and reported. */

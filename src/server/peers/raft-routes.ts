@@ -134,6 +134,8 @@ export class RaftRoutes {
       return false;
     }
     if (sender.id !== undefined && !this.#options.isRemoved(sender.id)) transport.heardFrom(sender);
+    if (sender.id !== undefined && method === "POST")
+      transport.onPost(sender.id, request, response);
     return true;
   }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { LogFields, Logger } from "../../base/contracts/logger.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -149,6 +149,14 @@ export class Transport {
 
   appendTimeoutAtMs(id: bigint): number | undefined {
     return this.#peers.get(id)?.appendTimeoutAtMs;
+  }
+
+  arrivedBytes(id: bigint): number {
+    return this.#peers.get(id)?.arrivedBytes ?? 0;
+  }
+
+  onPost(id: bigint, request: IncomingMessage, response: ServerResponse): void {
+    this.#peers.get(id)?.onPost(request, response);
   }
 
   /** The number of members with streams in both directions. */
