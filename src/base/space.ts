@@ -52,8 +52,9 @@ export const DISK_FULL_BYTES = 80 * 2 ** 20;
 /** Free pages count for no more of that space: they may be scattered or pinned, and the WAL cannot use them. */
 const FREE_PAGES_COUNTED_BYTES_MAX = DISK_FULL_BYTES / 2;
 
-/** What lacks space: a compaction can help the `store`, a defragmentation the `wal`, and neither the `disk`. */
-export type Shortage = "store" | "wal" | "disk";
+/** What lacks space: a compaction can help the `store`, but not the `disk`. These are labels of a metric. */
+export const SHORTAGES = ["store", "disk"] as const;
+export type Shortage = (typeof SHORTAGES)[number];
 
 /** Undefined if a disk, together with the free pages of the store's file, has space for more writes. */
 export function shortageOf(diskFreeBytes: number, freePagesBytes: number): Shortage | undefined {
@@ -64,25 +65,6 @@ export function shortageOf(diskFreeBytes: number, freePagesBytes: number): Short
 
 /** A defragmentation leaves at least so much of the disk free. */
 export const DEFRAGMENT_SPARE_BYTES = 8 * 2 ** 20;
-
-/** Full pages take about this multiple of the data bytes at most: the index repeats small pairs. */
-const COPY_FACTOR = 2;
-
-/** The estimated size of a defragmentation's copy. After a compaction, the pages in use may be mostly empty. */
-export function defragmentedBytes(pagesBytes: number, dataBytes: number): number {
-  return Math.min(pagesBytes, COPY_FACTOR * dataBytes);
-}
-
-/** Whether only free pages, which the WAL cannot use, make up for a full disk that still has space for a copy. */
-export function isWalShort(
-  diskFreeBytes: number,
-  freePagesBytes: number,
-  copyBytes: number,
-): boolean {
-  const hasOnlyPages =
-    diskFreeBytes < DISK_FULL_BYTES && freePagesBytes >= FREE_PAGES_COUNTED_BYTES_MAX;
-  return hasOnlyPages && copyBytes + DEFRAGMENT_SPARE_BYTES <= diskFreeBytes;
-}
 
 /** What each row counts against a quota besides its key and value: bbolt's element header (ADR 66). */
 export const ROW_HEADER_BYTES = 16;

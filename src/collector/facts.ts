@@ -23,6 +23,7 @@ export function memberFacts(member: MemberState, alarms: readonly string[]): Mem
       leader: status.leader === 0n ? undefined : status.leader.toString(16),
       index: status.raftIndex,
       appliedIndex: status.raftAppliedIndex,
+      revision: status.header?.revision,
       usedBytes: countedBytes(member),
       freeBytes: status.dbSize - status.dbSizeInUse,
       quotaBytes: quotaOf(member),

@@ -111,7 +111,9 @@ function storeIn(lines: readonly string[]) {
   const isCopying =
     valueIn(lines, "etcd_disk_defrag_inflight") === 1 ||
     seriesOf(lines, "etcd_network_snapshot_receive_inflights_total").some(({ value }) => value > 0);
-  return { fileBytes, pagesBytes, isCopying };
+  const shortages = seriesOf(lines, "etcdx_disk_shortage");
+  const kind = shortages.find(({ value }) => value === 1)?.label("kind") ?? "none";
+  return { fileBytes, pagesBytes, isCopying, shortage: shortages.length > 0 ? kind : undefined };
 }
 
 function resourcesIn(lines: readonly string[]) {

@@ -17,7 +17,7 @@ const NOT_RECORDED = ["clockAheadMs", "corruptFile", "redirectReason"];
 const ONLY_ETCDX =
   `anonymousMemory backupIntervalMs blockedMs bucketIntervalMs bucketLagMs certificates
   disk fileBytes isAuditFailing lastBackupMs memory pagesBytes prefixes release reserveBytes
-  scrubOverdueMs settings stallMs`.split(/\s+/);
+  scrubOverdueMs settings shortage stallMs`.split(/\s+/);
 
 test.each([
   [
@@ -75,4 +75,12 @@ test("a snapshot counts while it arrives, and corruption for a day", () => {
   const fileAt = (nowMs: number) =>
     parseMetrics('etcdx_corruption_detected_seconds{file="db",member="a"} 1', nowMs).corruptFile;
   expect([fileAt(86_400_999), fileAt(86_401_000)]).toEqual(["db", undefined]);
+});
+
+test.each(["store", "disk", "none"])("the disk guard's decision %s is read", (kind) => {
+  const scrape = scrapeOf("etcdx").replace(
+    `shortage{kind="${kind}"} 0`,
+    `shortage{kind="${kind}"} 1`,
+  );
+  expect(parseMetrics(scrape).shortage).toBe(kind);
 });

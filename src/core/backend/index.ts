@@ -52,13 +52,12 @@ export {
   unlessUnreadable,
 } from "./corruption.ts";
 export {
-  type DiskGuard,
+  diskShortage,
   type FileRoom,
   fileBoundBytes,
   inheritedUseBytes,
   isDefragmentUrgent,
   needsDefragment,
-  nextDiskGuard,
 } from "./file-bound.ts";
 export * from "./limits.ts";
 export * from "./lmdb/index.ts";

@@ -29,6 +29,7 @@ const status = object({
   leader: optional(text),
   index: number,
   appliedIndex: number,
+  revision: maybe,
   /** What counts against the quota. */
   usedBytes: number,
   /** The part of the store's file that only a defragmentation releases. */
@@ -53,6 +54,8 @@ const metrics = object({
   /** The time of the last compaction since its start. */
   compactedMs: maybe,
   disk: optional(object({ usedBytes: number, limitBytes: number })),
+  /** The decision of its disk guard: a `Shortage`, or `none`. Releases up to 0.7.0 do not report it. */
+  shortage: optional(text),
   /** The pages in use in the store's file, with those of the key index. */
   pagesBytes: maybe,
   /** Whether a defragmentation or an arriving snapshot is writing a second store. */

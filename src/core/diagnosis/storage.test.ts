@@ -10,14 +10,19 @@ test.each([
   ["no copy fits", "alarm", 78e6, 72e6, "1"],
   ["a copy would leave less than 8 MiB", "alarm", 48e6, 40e6, "1"],
   ["there is no leader", undefined, 78e6, 40e6, undefined],
-])("if %s, NOSPACE beside free pages has the remedy %s", (_, step, free, pagesBytes, leader) => {
-  const status = { usedBytes: 4e7, freeBytes: 1e9 };
-  const metrics = { disk: { usedBytes: 2e9, limitBytes: 2e9 + free }, pagesBytes };
-  const { findings } = diagnose(factsWith([{ alarms: ["NOSPACE"], status, metrics }], { leader }));
-  const alarms = findings.filter(({ check }) => check === "alarms");
-  expect(alarms.map(({ remedy }) => remedy?.command.split(" ")[2])).toEqual([step]);
-  expect(alarms[0]?.advice.includes("Restore the quorum first")).toBe(leader === undefined);
-});
+])(
+  "if %s, NOSPACE of an earlier release beside free pages has the remedy %s",
+  (_, step, free, pagesBytes, leader) => {
+    const status = { usedBytes: 4e7, freeBytes: 1e9 };
+    const metrics = { disk: { usedBytes: 2e9, limitBytes: 2e9 + free }, pagesBytes };
+    const { findings } = diagnose(
+      factsWith([{ alarms: ["NOSPACE"], status, metrics }], { leader }),
+    );
+    const alarms = findings.filter(({ check }) => check === "alarms");
+    expect(alarms.map(({ remedy }) => remedy?.command.split(" ")[2])).toEqual([step]);
+    expect(alarms[0]?.advice.includes("--max-wals")).toBe(free < 80 * 2 ** 20);
+  },
+);
 
 const remedyOf = (change: Change, summary: string) =>
   diagnose(factsWith([change]))
@@ -29,8 +34,11 @@ test.each([
   ["nearly full disk", { used: 850, pages: 50, data: 40, free: 51 }, "defrag"],
   ["nearly full disk", { used: 850, pages: 50, data: 40, free: 50 }, undefined],
   ["nearly full disk", { used: 850, pages: 145, data: 100, free: 300 }, undefined],
-  ["nearly full disk", { used: 850, pages: 145, data: 20, free: 0 }, "defrag"],
-  ["second copy", { used: 700, pages: 400, data: 100, free: 0 }, "defrag"],
+  ["nearly full disk", { used: 850, pages: 145, data: 20, free: 0 }, undefined],
+  ["nearly full disk", { used: 850, pages: 145, data: 20, free: 300 }, undefined],
+  ["nearly full disk", { used: 820, pages: 100, data: 20, free: 0 }, undefined],
+  ["second copy", { used: 700, pages: 400, data: 100, free: 0 }, undefined],
+  ["second copy", { used: 700, pages: 280, data: 100, free: 50 }, "defrag"],
   ["second copy", { used: 700, pages: 400, data: 300, free: 0 }, undefined],
 ])("%s with %j has the remedy %s", (summary, { used, pages, data, free }, expected) => {
   const status = { usedBytes: data * 1e6, freeBytes: free * 1e6 };
@@ -63,3 +71,41 @@ test.each([
     expect(remedyOf(change, "its quota")).toBe(expected);
   },
 );
+
+// In MB. The file exceeds the quota.
+test.each([
+  ["store", { disk: 86, pages: 50, free: 1 }, "Delete keys and compact", undefined],
+  ["store", { disk: 300, pages: 50, free: 0 }, "Delete keys and compact", undefined],
+  ["disk", { disk: 40, pages: 30, free: 60 }, "remove other files", "defrag"],
+  ["disk", { disk: 40, pages: 35, free: 60 }, "remove other files", undefined],
+  ["none", { disk: 60, pages: 50, free: 60 }, "An alarm stops writes", "alarm"],
+  ["none", { disk: 20, pages: 50, free: 0 }, "remove other files", undefined],
+  [undefined, { disk: 60, pages: 50, free: 0 }, "Delete keys and compact", undefined],
+])("NOSPACE with the shortage %s and %j says: %s", (shortage, sizes, advice, step) => {
+  const status = { usedBytes: 1e7, freeBytes: sizes.free * 1e6, quotaBytes: 4e7 };
+  const disk = { usedBytes: 1e9, limitBytes: 1e9 + sizes.disk * 1e6 };
+  const metrics = { shortage, disk, pagesBytes: sizes.pages * 1e6 };
+  // The alarm can be that of another member.
+  const { findings } = diagnose(factsWith([{ alarms: ["NOSPACE"] }, { status, metrics }]));
+  const alarm = findings.find(({ check }) => check === "alarms");
+  expect(alarm?.advice).toContain(advice);
+  expect(alarm?.remedy?.command.split(" ")[2]).toBe(step);
+});
+
+test.each<[string, Change, string | undefined]>([
+  ["has the same data", { status: { appliedIndex: 8 } }, "defrag"],
+  ["is at another revision", { status: { revision: 9 } }, undefined],
+  ["has another compaction", { metrics: { compactRevision: 9 } }, undefined],
+  ["is etcdx, which counts less", { metrics: { isEtcdx: true } }, undefined],
+])("a full, compacted etcd beside a smaller member that %s", (_, change, expected) => {
+  const metrics = { isEtcdx: false, compactRevision: 20_000 };
+  const status = { usedBytes: 1e9, freeBytes: 0, revision: 20_000 };
+  const smaller = {
+    status: { ...status, usedBytes: 4e8, ...change.status },
+    metrics: { ...metrics, ...change.metrics },
+  };
+  const { findings } = diagnose(factsWith([{ alarms: ["NOSPACE"], status, metrics }, smaller]));
+  const alarm = findings.find(({ check }) => check === "alarms");
+  expect(alarm?.summary).toContain("full store");
+  expect(alarm?.remedy?.command.split(" ")[2]).toBe(expected);
+});

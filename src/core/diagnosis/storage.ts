@@ -7,8 +7,6 @@ import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import {
   DEFRAGMENT_SPARE_BYTES,
-  defragmentedBytes,
-  isWalShort,
   type Space,
   secondCopyBytes,
   shareOf,
@@ -49,6 +47,7 @@ const COMPACTION_DUE_MS = { etcdx: 3_600_000, etcd: 25 * 3_600_000 };
 /** Less free space in a file is worth no defragmentation, unless the file takes half of the quota. */
 const FRAGMENTED_BYTES = 10_000_000;
 const PREFIXES_NAMED = 10;
+const DISARM = "etcdx ctl alarm disarm";
 const FULL_PAGE = "space.md#recover-from-database-space-exceeded";
 const DIFFERENT_DATA = {
   severity: "critical",
@@ -92,9 +91,24 @@ function mayLackQuota(member: MemberFacts): boolean {
   return isUp(member) && quotaBytes >= 0 && countedOf(member) >= QUOTA_SHORT * quotaBytes;
 }
 
+/**
+ * What a defragmentation would free. After a compaction, etcd can count free pages as used until its
+ * next write, so the lowest figure of the etcd members with the same data applies.
+ */
+function freeBytesOf({ members }: Facts, member: MemberFacts): number {
+  const dataOf = ({ status, metrics }: MemberFacts): string =>
+    `${metrics?.compactRevision} to ${status?.revision ?? status?.appliedIndex}`;
+  const equals = members.filter(
+    (other) => isEtcd(member) && isEtcd(other) && isUp(other) && dataOf(other) === dataOf(member),
+  );
+  const inUse = [member, ...equals].map((each) => countedOf(each) - (each.status?.freeBytes ?? 0));
+  return countedOf(member) - Math.min(...inUse);
+}
+
 /** How to free space in a member's store. */
 function freeing(facts: Facts, member: MemberFacts) {
-  const { usedBytes = 0, freeBytes = 0, quotaBytes = 0 } = member.status ?? {};
+  const { usedBytes = 0, quotaBytes = 0 } = member.status ?? {};
+  const freeBytes = freeBytesOf(facts, member);
   // Without metrics, `usedBytes` has no free pages, so a defragmentation would not lower it.
   const isFullOfData = !member.metrics && usedBytes >= QUOTA_SHORT * (quotaBytes || Infinity);
   const isDataSmall =
@@ -121,16 +135,12 @@ function freeing(facts: Facts, member: MemberFacts) {
     : { advice, command: du(), remedy: isCompacted ? undefined : remedy };
 }
 
-const copyBytesOf = ({ status, metrics }: MemberFacts): number =>
-  defragmentedBytes(metrics?.pagesBytes ?? Infinity, status?.usedBytes ?? Infinity);
-
-/** A defragmentation, if its copy fits and the disk afterwards `isEnough`. */
-function returningPages(facts: Facts, member: MemberFacts, isEnough = (_: Space) => true) {
+/** A defragmentation, if the pages in use fit, and the disk `isEnough` once it has the free pages back. */
+function returningPages(facts: Facts, member: MemberFacts, isEnough: (after: Space) => boolean) {
   const { disk, pagesBytes } = member.metrics ?? {};
-  const copyBytes = copyBytesOf(member);
-  if (!disk || !pagesBytes || copyBytes + DEFRAGMENT_SPARE_BYTES > freeOf(disk)) return undefined;
-  const returnedBytes = pagesBytes + (member.status?.freeBytes ?? 0) - copyBytes;
-  if (!isEnough({ ...disk, usedBytes: disk.usedBytes - returnedBytes })) return undefined;
+  if (!disk || !pagesBytes || pagesBytes + DEFRAGMENT_SPARE_BYTES > freeOf(disk)) return undefined;
+  const usedBytes = disk.usedBytes - (member.status?.freeBytes ?? 0);
+  if (!isEnough({ ...disk, usedBytes })) return undefined;
   const defrag = `etcdx ctl defrag ${endpointsFlag(facts, member.id)}`;
   return ifCommits(
     facts,
@@ -139,34 +149,27 @@ function returningPages(facts: Facts, member: MemberFacts, isEnough = (_: Space)
   );
 }
 
-/** A member raises no alarm for a file within its quota, but an almost full disk would soon stop it. */
 function lacksDisk({ status, metrics }: MemberFacts): boolean {
-  const { freeBytes = 0, quotaBytes = 0 } = status ?? {};
-  const lacking = shortageOf(freeOf(metrics?.disk), freeBytes);
-  const fileBytes = (metrics?.pagesBytes ?? Infinity) + freeBytes;
-  return lacking === "disk" || (lacking === "store" && fileBytes > quotaBytes);
+  const lacking = shortageOf(freeOf(metrics?.disk), 0);
+  // A member raises no alarm for a file within its quota, but an almost full disk would soon stop it.
+  if (lacking === "disk") return true;
+  if (metrics?.shortage !== undefined) return metrics.shortage !== "none";
+  const fileBytes = (metrics?.pagesBytes ?? Infinity) + (status?.freeBytes ?? 0);
+  return lacking !== undefined && fileBytes > (status?.quotaBytes ?? 0);
 }
 
-/** A member that lacks space for its WAL raises the alarm again until it is defragmented. */
-function walShortage(facts: Facts, member: MemberFacts) {
-  const { status, metrics } = member;
-  const { freeBytes = 0, quotaBytes = 0 } = status ?? {};
-  const { disk, pagesBytes = Infinity } = metrics ?? {};
-  if (
-    pagesBytes + freeBytes <= quotaBytes ||
-    !isWalShort(freeOf(disk), freeBytes, copyBytesOf(member))
-  )
-    return undefined;
-  const remedy = returningPages(facts, member);
-  return {
-    ...DISK_STEPS,
-    summary: "has a full disk, and the cluster rejects writes",
-    evidence: `alarm NOSPACE; its disk has ${bytesText(freeOf(disk))} free, and its file ${bytesText(freeBytes)} of free pages`,
-    advice: remedy
-      ? "It needs defrag and alarm disarm, and then a lower --max-wals or a larger volume. On its machine:"
-      : "It needs space. Restore the quorum first. On its machine:",
-    remedy,
-  };
+/** The advice and the remedy for a member that `lacksDisk`. */
+function freeingDisk(facts: Facts, member: MemberFacts) {
+  const { disk, shortage } = member.metrics ?? {};
+  const lacking = shortage ?? shortageOf(freeOf(disk), member.status?.freeBytes ?? 0);
+  // The guard has counted the free pages already, so returning them would not end this shortage.
+  if (lacking === "store") return { advice: STORE_ADVICE };
+  const defrag = returningPages(facts, member, (after) => !shortageOf(freeOf(after), 0));
+  // An earlier release does not say whether its free pages make up for the disk.
+  const text = "The free pages of its file may be enough. Try to allow writes again:";
+  const mayDisarm = lacking === undefined && !facts.members.some(mayLackQuota);
+  const disarm = mayDisarm ? ifCommits(facts, text, DISARM) : undefined;
+  return { advice: DISK_STEPS.advice, remedy: defrag ?? disarm };
 }
 
 /** What keeps a member's alarm NOSPACE from being disarmed; undefined if only the alarm is left. */
@@ -177,12 +180,9 @@ function shortage(facts: Facts, member: MemberFacts) {
   if (full !== undefined && (short === undefined || full === member)) {
     const evidence = `alarm NOSPACE; the disk of ${full.name} has ${bytesText(freeOf(full.metrics?.disk))} free, so the alarm may return after alarm disarm`;
     const summary = `has a full ${short === member ? "store and " : ""}disk, and the cluster rejects writes`;
-    const canCompact = shortageOf(freeOf(full.metrics?.disk), Infinity) === undefined;
-    const remedy = returningPages(facts, full, (after) => !shortageOf(freeOf(after), 0));
-    const advice = canCompact ? STORE_ADVICE : DISK_STEPS.advice;
-    return { ...DISK_STEPS, member: full, summary, evidence, advice, remedy };
+    return { ...DISK_STEPS, member: full, summary, evidence, ...freeingDisk(facts, full) };
   }
-  if (short === undefined) return walShortage(facts, member);
+  if (short === undefined) return undefined;
   const limitBytes = short.status?.quotaBytes;
   const usage = limitBytes ? `; ${usageText({ usedBytes: countedOf(short), limitBytes })}` : "";
   return {
@@ -214,7 +214,7 @@ export const alarms: Rule = (facts) => {
       ...alarm,
       summary: `${member ? "" : "the cluster "}has the alarm ${name}, and rejects writes`,
       evidence: `it was raised for ID ${memberId}${member ? ", and stays until it is disarmed" : ", which is not in the member list"}`,
-      remedy: ifCommits(facts, text, "etcdx ctl alarm disarm"),
+      remedy: ifCommits(facts, text, DISARM),
     };
   });
 };
@@ -295,8 +295,11 @@ export const copySpace = eachWith("metrics", (member, { disk, pagesBytes, isCopy
   if (isCopying) return skipped(`${member.name} is writing a second copy of its store`);
   const summary = "has no disk space for a second copy of its store";
   const evidence = `${bytesText(freeOf(disk))} are free, and a defragmentation or a Raft snapshot needs ${bytesText(secondCopyBytes(pagesBytes))}`;
-  const neededBytes = secondCopyBytes(copyBytesOf(member));
-  const remedy = returningPages(facts, member, (after) => freeOf(after) >= neededBytes);
+  const remedy = returningPages(
+    facts,
+    member,
+    (after) => freeOf(after) >= secondCopyBytes(pagesBytes),
+  );
   return { severity: "warning", summary, evidence, ...DISK_STEPS, advice: STORE_ADVICE, remedy };
 });
 

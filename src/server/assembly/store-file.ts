@@ -3,6 +3,7 @@
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Timers } from "../../base/contracts/timers.ts";
+import { SHORTAGES } from "../../base/space.ts";
 import { type Backend, spaceLeft } from "../../core/backend/index.ts";
 import type { MemberState } from "../bootstrap/index.ts";
 import { FileWatch } from "../jobs/index.ts";
@@ -51,6 +52,9 @@ export function buildFileWatch(parts: Parts): FileWatch {
     "etcdx_store_file_bound_bytes",
     () => watch.boundBytes - backend.fileUsage.fileBytes + storage.sizeBytes(),
   );
+  metrics.collectEach("etcdx_disk_shortage", (emit) => {
+    for (const kind of SHORTAGES) emit(Number(kind === watch.shortage), kind);
+  });
   metrics.collect("etcdx_compaction_backlog_rows", () => engines.store.compactionBacklog);
   metrics.collect("etcdx_index_backlog_bytes", () => backend.indexBacklogBytes);
   metrics.collect("etcdx_quota_waiting_writes", () => member.quotaGate.waitingWrites);

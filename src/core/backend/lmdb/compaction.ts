@@ -32,11 +32,10 @@ import { join } from "node:path";
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import { failpoint } from "../../../base/failpoint.ts";
 import { invariant } from "../../../base/invariant.ts";
-import { defragmentedBytes } from "../../../base/space.ts";
 import { syncPath } from "../../../base/sync-path.ts";
 import { OperationLog } from "../buffer/operation-log.ts";
 import type { SortedOperations } from "../buffer/sorted-operations.ts";
-import { DEFRAGMENT_SPARE } from "../limits.ts";
+import { COPY_FACTOR, DEFRAGMENT_SPARE } from "../limits.ts";
 import { CHECKSUM_FILE, DATA_FILE } from "../pages/format.ts";
 import { TABLES } from "../tables.ts";
 import { LmdbEnvironment } from "./environment.ts";
@@ -92,7 +91,7 @@ export class StoreCopy {
     removeLeftovers(store);
     const { sizeInUseBytes } = source.hold();
     source.refresh();
-    this.#checkSpace(defragmentedBytes(sizeInUseBytes, source.dataCount.bytes));
+    this.#checkSpace(Math.min(sizeInUseBytes, COPY_FACTOR * source.dataCount.bytes));
     this.environment = new LmdbEnvironment(compactingDirectory(store));
   }
 
@@ -188,7 +187,7 @@ export class StoreCopy {
     throw new Error(
       `no space left for the copy of ${this.#store}: it needs ${neededBytes} more bytes and ` +
         `${spareBytes} must stay free, but only ${free} are available; free some disk ` +
-        "space",
+        "space, as with a lower --max-wals",
     );
   }
 }
