@@ -48,9 +48,10 @@ export const importRules: readonly ImportRule[] = [
   rule("core/audit", "base"),
   rule("core/quota", "api", "base"),
   rule("core/diagnosis", "base"),
+  rule("core/redirect", "base"),
   rule("core/apply", ...engines, "core/backend", "api", "base"),
   // It only passes the backend on to `core/apply`.
-  rule("core/replica", "core/raft", "core/apply", "core/backend", "api", "base"),
+  rule("core/replica", "core/redirect", "core/raft", "core/apply", "core/backend", "api", "base"),
   rule("client", "http2", "api", "platform", "base"),
   rule("concurrency", "api", "base"),
   rule("convert", "core", "platform", "api", "base"),
@@ -346,6 +347,7 @@ export const banRules: readonly BanRule[] = [
     "core/scaling",
     "core/archive",
     "core/quota",
+    "core/redirect",
     "core/diagnosis",
   ].map((folder) => ({
     folder,

@@ -7,21 +7,14 @@
 //   2.2 s  `isolated`: if the leader had failed, the member would have noticed an election by now.
 //   later  `serving`, once it exchanges heartbeats with a leader again.
 
+import {
+  DOUBT_TICKS_MIN,
+  DOUBT_TIMEOUTS,
+  ISOLATED_TIMEOUTS,
+  RECOVERY_TIMEOUTS,
+  REPORT_TIMEOUTS,
+} from "../redirect/index.ts";
 import { isSlowerThanQuorum, SLOWER_FACTOR, type StallOptions } from "./stalls.ts";
-
-/** Silence or a wait for the disk causes doubt after this part of an election timeout. */
-const DOUBT_TIMEOUTS = 0.3;
-/** Two ticks can pass between two heartbeats that are on time. */
-const DOUBT_TICKS_MIN = 3;
-/**
- * Members that have lost their leader all campaign within two election timeouts. One pre-vote without
- * a response is no evidence: a member ignores it if its last heartbeat came a tick later.
- */
-const ISOLATED_TIMEOUTS = 2.2;
-/** A leader's report counts after this long. A new leader has not heard from every follower yet. */
-const REPORT_TIMEOUTS = 0.7;
-/** A stall or a report counts for this long after its end, so that a series of them redirects clients once. */
-const RECOVERY_TIMEOUTS = 1.5;
 
 /** Why a member redirects its clients. The keys are labels of metrics. */
 export const REDIRECT_REASONS = {

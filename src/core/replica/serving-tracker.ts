@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type BasicStatus, type Message, MessageType, NONE, type Status } from "../raft/index.ts";
+import { VOTERS_MIN } from "../redirect/index.ts";
 import {
   doubtTicks,
   LEADER_REPORTS,
@@ -10,8 +11,6 @@ import {
 } from "./serving-state.ts";
 import { RECENT_TIMEOUTS, type StallOptions, type Stalls } from "./stalls.ts";
 
-/** With fewer voters, the others are no quorum. */
-const VOTERS_MIN = 3;
 const NEVER = Number.NEGATIVE_INFINITY;
 
 /** Collects the symptoms for `servingState` and, at a leader, the reports to its followers. */

@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { REDIRECT_REASONS } from "../../core/replica/index.ts";
-import { Redirector, type RedirectorOptions } from "../grpc/index.ts";
+import { Redirector } from "../grpc/index.ts";
 import type { MemberBase } from "./base.ts";
 
 /** Undefined without `--redirect-clients`. */
-export function buildRedirector(
-  { config, member: { loop }, metrics, clock, timers, logger }: MemberBase,
-  services: Pick<RedirectorOptions, "watch" | "keepAlive" | "access">,
-): Redirector | undefined {
+export function buildRedirector({
+  config,
+  member: { loop },
+  metrics,
+  clock,
+  timers,
+  logger,
+}: MemberBase): Redirector | undefined {
   if (!config.redirectsClients) return undefined;
   const reasons = Object.keys(REDIRECT_REASONS);
   metrics.collectEach("etcdx_redirecting_clients", (emit) => {
@@ -18,7 +22,6 @@ export function buildRedirector(
   // Prometheus sees no increase in the first sample of a series.
   for (const reason of reasons) counter.child(reason);
   return new Redirector({
-    ...services,
     loop,
     electionTimeoutMs: config.electionTimeoutMs,
     redirected: (reason) => counter.child(reason).inc(),

@@ -41,7 +41,7 @@ export { MaintenanceService } from "./maintenance/maintenance.ts";
 export { type DatabaseStream, SnapshotService } from "./maintenance/snapshot.ts";
 export type { MaintenanceTimes, Storage } from "./maintenance/storage.ts";
 export type { ProposingCall } from "./propose.ts";
-export { Redirector, type RedirectorOptions } from "./redirect/redirector.ts";
+export { Redirector } from "./redirect/redirector.ts";
 export { type Methods, unary, wrapped } from "./service.ts";
 export { type ReadType, SlowRequests } from "./slow-requests.ts";
 export { type StreamObserver, WatchService } from "./watch/watch.ts";

@@ -8,12 +8,6 @@ export type CancelReason = "cancelled" | "deadline" | "connection-closed";
 /** Trailing metadata: lower-case names; values of names ending in `-bin` are base64. */
 export type Trailers = readonly (readonly [name: string, value: string])[];
 
-/**
- * A call that fails with this text before any response is reset with REFUSED_STREAM. gRPC's libraries
- * then repeat it once, immediately and on their next connection.
- */
-export const UNPROCESSED = "etcdx: this member has not processed the call";
-
 export interface CallInfo {
   /** `/package.Service/Method`. */
   readonly path: string;

@@ -44,7 +44,6 @@ export type {
   UnaryCall,
   UnaryHandler,
 } from "./call.ts";
-export { UNPROCESSED } from "./call.ts";
 export { GrpcEndpoint, type GrpcEndpointOptions } from "./endpoint.ts";
 export { HeldBytes } from "./held-bytes.ts";
 export { HeldStream } from "./held-stream.ts";

@@ -3,10 +3,10 @@
 import { gunzipSync } from "node:zlib";
 import { errorText } from "../../base/error-text.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
-import { ErrorCode } from "../../http2/frames.ts";
+import type { ErrorCode } from "../../http2/frames.ts";
 import type { GrpcFailure } from "../../http2/message-assembly.ts";
 import { MessageAssembly, type MessageSink } from "../../http2/message-assembly.ts";
-import { type CancelReason, type Trailers, UNPROCESSED } from "./call.ts";
+import type { CancelReason, Trailers } from "./call.ts";
 import type { Deadlined } from "./deadline-wheel.ts";
 import type { Metadata } from "./metadata.ts";
 import type { MethodCounters } from "./method-table.ts";
@@ -122,9 +122,7 @@ export abstract class ServerStream extends ServerCall implements OpenStream, Mes
   pendingShrank(): void {}
 
   protected sendEnd(code: number, message: string, trailers: Trailers): void {
-    if (message === UNPROCESSED && !this.headersSent)
-      this.host.reset(this, ErrorCode.refusedStream);
-    else this.host.sender.end(this, code, message, trailers);
+    this.host.sender.end(this, code, message, trailers);
   }
 
   protected drop(): void {

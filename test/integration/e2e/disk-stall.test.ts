@@ -261,27 +261,28 @@ test("--redirect-clients: only a Go client is rejected, without effect, and oper
   const responses = watch();
   await responses.next();
   const why = "this member redirects its clients, because its disk is stalled";
-  const moved = expect(responses.next()).rejects.toThrow(why);
   await stall();
   const other = put(stalled.client, "other");
   await expect(go.unary(KVService.range, { key }, options)).rejects.toThrow(why);
-  await moved;
   await expect(go.unary(KVService.put, { key }, options)).rejects.toThrow(
     stallErrors.write.message,
   );
-  await expect(watch().next()).rejects.toThrow("Stream refused by server");
+  const later = watch();
+  await later.next();
   expect((await go.unary(KVService.range, { key, serializable: true }, options)).count).toBe(0);
 
   await server.logged(why);
   expect(await healthOf(stalled)).toBe(NOT_SERVING);
   const { text } = await page(server, "/metrics");
   expect(text).toContain('etcdx_redirecting_clients{reason="stalled"} 1\n');
-  expect(text).toContain('etcdx_redirected_calls_total{reason="stalled"} 4\n');
+  expect(text).toContain('etcdx_redirected_calls_total{reason="stalled"} 2\n');
 
   await recover();
   await other;
   await server.logged("this member no longer redirects its clients");
   expect(await healthOf(stalled)).toBe(SERVING);
   await go.unary(KVService.put, { key }, options);
+  for (const stream of [responses, later])
+    expect((await stream.next()).value.events).toHaveLength(1);
   expect((await healthy.client.unary(KVService.range, { key })).kvs[0]?.version).toBe(1);
 });

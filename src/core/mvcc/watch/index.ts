@@ -37,7 +37,6 @@
  */
 export type { StoredEvent } from "../event.ts";
 export { DEFAULT_WATCH_LIMITS } from "./limits.ts";
-export type { Resumption } from "./resume.ts";
 export { WatchHub, type WatchRefusal } from "./watch-hub.ts";
 export type {
   HubStream,

@@ -16,7 +16,7 @@ export function requestProgress(stream: HubStream, revision: number): void {
     stream.progressOwed = true;
     return;
   }
-  deliverProgress(stream, "all", revision);
+  deliverProgress(stream, ALL_WATCHERS_ID, revision);
 }
 
 /** The sink has room again: sends the owed answer, unless watchers fell behind meanwhile. */
@@ -35,7 +35,7 @@ export function tickProgress(stream: HubStream, revision: number): void {
     if (!watcher.options.progressNotify) continue;
     if (!stream.ready) return;
     if (watcher.progressDue && hasReached(watcher, revision)) {
-      deliverProgress(stream, watcher, revision);
+      deliverProgress(stream, watcher.id, revision);
     }
     watcher.progressDue = true;
   }
@@ -50,13 +50,10 @@ function allReached(stream: HubStream, revision: number): boolean {
 }
 
 /** A watcher with a future start has no progress before its start. */
-export function hasReached(watcher: Watcher, revision: number): boolean {
+function hasReached(watcher: Watcher, revision: number): boolean {
   return watcher.state === "synced" && watcher.options.startRevision <= revision;
 }
 
-export function deliverProgress(stream: HubStream, to: Watcher | "all", revision: number): void {
-  for (const watcher of to === "all" ? stream.watchers.values() : [to])
-    watcher.setResume("progress", revision);
-  const watchId = to === "all" ? ALL_WATCHERS_ID : to.id;
+function deliverProgress(stream: HubStream, watchId: bigint, revision: number): void {
   stream.deliver({ watchId, revision, compactRevision: 0, fragment: false, events: [] });
 }

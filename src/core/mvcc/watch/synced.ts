@@ -182,7 +182,6 @@ export class LiveFanOut {
       this.responsesSentCount++;
       this.#eventsSentCount += fields.length;
       watcher.nextRevision = revision + 1;
-      watcher.setResume("next", revision + 1);
       watcher.stream.deliverEvents(watcher, revision, fields);
     }
   }

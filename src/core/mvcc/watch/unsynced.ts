@@ -311,7 +311,6 @@ export class CatchUp {
       this.#states.toVictim(watcher);
       return 0;
     }
-    if (eventCount > 0) watcher.setResume("next", watcher.nextRevision + 1);
     watcher.nextRevision = next;
     if (next > revision) this.#states.toSynced(watcher);
     else this.#states.toUnsynced(watcher);

@@ -4,7 +4,6 @@ import type { StoredEvent } from "../event.ts";
 import type { HistorySource } from "./event.ts";
 import { DEFAULT_WATCH_LIMITS, STREAM_LEAVES_FREE, type WatchLimits } from "./limits.ts";
 import { requestProgress, settleProgress, tickProgress } from "./progress.ts";
-import { prepareResume, type Resumption } from "./resume.ts";
 import { LiveFanOut } from "./synced.ts";
 import { CatchUp } from "./unsynced.ts";
 import { watchRange } from "./watch-range.ts";
@@ -159,11 +158,6 @@ export class WatchHub {
   /** A client requests the progress of its stream. */
   requestProgress(stream: HubStream): void {
     requestProgress(stream, this.#revision);
-  }
-
-  /** After `exact`, the stream can be ended so that etcd's Go client resumes it at another member. */
-  prepareResume(stream: HubStream, resumesAfterProgress: boolean): Resumption {
-    return prepareResume(stream, this.#revision, this.#history, resumesAfterProgress);
   }
 
   /** The stream's progress interval is over. */

@@ -60,12 +60,6 @@ export interface WatcherOptions {
   readonly progressNotify: boolean;
 }
 
-/**
- * What a watcher's `resumeRevision` is: a lower bound of the `next` revision that its client needs, or
- * the revision of a `creation` or `progress` response.
- */
-export type ResumeKind = "next" | "creation" | "progress";
-
 /** One watcher of one stream. Only the modules of this folder write its fields. */
 export class Watcher {
   readonly id: bigint;
@@ -83,22 +77,12 @@ export class Watcher {
   scans = false;
   /** A periodic progress response is due, because no event was sent since the last one. */
   progressDue = true;
-  /** Where its client would resume it; see `resume.ts`. */
-  resumeKind: ResumeKind;
-  resumeRevision: number;
 
   constructor(id: bigint, stream: HubStream, options: WatcherOptions, nextRevision: number) {
     this.id = id;
     this.stream = stream;
     this.options = options;
     this.nextRevision = nextRevision;
-    this.resumeKind = options.startRevision > 0 ? "next" : "creation";
-    this.resumeRevision = options.startRevision || nextRevision - 1;
-  }
-
-  setResume(kind: ResumeKind, revision: number): void {
-    this.resumeKind = kind;
-    this.resumeRevision = revision;
   }
 
   /** Whether the filters let an event of this kind pass. */

@@ -49,10 +49,6 @@ export class LeaseKeepAliveService {
     return session;
   };
 
-  get sessions(): Iterable<Pick<KeepAliveSession, "call" | "fail">> {
-    return this.#sessions;
-  }
-
   /** The member lost its leader: streams that require one end, others stay. */
   onLeaderLost(): void {
     for (const session of [...this.#sessions]) {

@@ -68,8 +68,3 @@ export function isGoClient({ metadata }: CallIdentity): boolean {
   const isGo = metadata.get("user-agent")?.includes("grpc-go/") === true;
   return isGo && metadata.get("client-api-version") !== undefined;
 }
-
-/** The version has no patch number, and early releases of 3.4 and 3.5 resume a watch at its progress revision. */
-export function resumesAfterProgress({ metadata }: CallIdentity): boolean {
-  return Number(/^3\.(\d+)/.exec(metadata.get("client-api-version") ?? "")?.[1]) >= 6;
-}

@@ -3,7 +3,6 @@
 import { expect, test } from "vitest";
 import { ManualTimers } from "../../../../test/support/harness/manual-timers.ts";
 import {
-  AuthService,
   ClusterService,
   KVService,
   LeaseService,
@@ -12,32 +11,25 @@ import {
   TxnRequest,
   WatchService,
 } from "../../../api/gen/etcdserverpb.ts";
-import { type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
+import { rpcErrors } from "../../../api/rpc-errors.ts";
 import { stallErrors } from "../../../api/stall-errors.ts";
 import { silentLogger } from "../../../base/contracts/logger.ts";
+import { HELD_MAX } from "../../../core/redirect/index.ts";
 import type { ServingState } from "../../../core/replica/index.ts";
 import {
   LocalCalls,
   Metadata,
   type Method,
   type StreamCall,
-  UNPROCESSED,
   type UnaryCall,
 } from "../../h2/index.ts";
 import { CallerKeys } from "../concurrency/caller-keys.ts";
 import { IGNORE } from "../gate.ts";
-import { HELD_MAX, Redirector } from "./redirector.ts";
+import { Redirector } from "./redirector.ts";
 
 const GO = { "user-agent": "grpc-go/1.83.2", "client-api-version": "3.7" };
 const { put, range, txn, rangeStream } = KVService;
-const UNARY = [
-  put,
-  range,
-  txn,
-  MaintenanceService.status,
-  ClusterService.memberRemove,
-  AuthService.authenticate,
-];
+const UNARY = [put, range, txn, MaintenanceService.status, ClusterService.memberRemove];
 const STREAMS = [WatchService.watch, LeaseService.leaseKeepAlive, rangeStream];
 const REJECTED = stallErrors.write.message;
 const EXPLAINED = expect.stringContaining("this member redirects its clients");
@@ -54,31 +46,15 @@ function member() {
   const timers = new ManualTimers();
   const handled: UnaryCall[] = [];
   const opened: StreamCall[] = [];
-  const serviceOf = ({ path }: { path: string }) => ({
-    get sessions() {
-      return opened
-        .filter((call) => call.path === path)
-        .map((call) => ({
-          call,
-          prepareResume: () => "exact" as const,
-          fail: ({ code, message }: RpcError) => call.fail(code, message),
-        }));
-    },
-  });
   const loop = {
     servingState: "serving" as ServingState,
-    expectsLeader: true,
     waitingReads: () =>
       handled
         .filter(({ path }) => path === range.path)
         .map((call) => ({ call, serve() {}, unserved() {} })),
-    wake() {},
   };
   const redirector = new Redirector({
     loop,
-    watch: serviceOf(WatchService.watch),
-    keepAlive: serviceOf(LeaseService.leaseKeepAlive),
-    access: { isEnabled: false },
     electionTimeoutMs: 1000,
     redirected() {},
     clock: timers.clock,
@@ -113,11 +89,11 @@ function member() {
     local.halfClose();
     return result;
   };
-  const become = (servingState: ServingState, expectsLeader = true): void => {
-    Object.assign(loop, { servingState, expectsLeader });
+  const become = (servingState: ServingState): void => {
+    loop.servingState = servingState;
     redirector.onTurn();
   };
-  return { redirector, timers, calls, handled, opened, call, become };
+  return { timers, calls, handled, opened, call, become };
 }
 
 test("held writes and waiting reads are rejected, but not a write whose handler has run", () => {
@@ -177,56 +153,45 @@ test("the read of a running lock keeps waiting", () => {
   expect(handled.map(({ ended }) => ended)).toEqual([false]);
 });
 
-test("watches without a token move, and renewals only from an isolated member", () => {
-  const { call, become } = member();
-  const watches = [GO, { ...GO, token: "t" }, {}].map((headers) =>
-    call(WatchService.watch, headers),
-  );
-  const renewals = [GO, {}].map((headers) => call(LeaseService.leaseKeepAlive, headers));
-  const errors = () => [...watches, ...renewals].map(({ error }) => error);
-  become("stalled");
-  expect(errors()).toEqual([EXPLAINED, "", "", "", ""]);
-  expect(STREAMS.map((method) => call(method).error)).toEqual([UNPROCESSED, "", ""]);
-  become("isolated");
-  expect(errors()).toEqual([EXPLAINED, "", "", EXPLAINED, ""]);
-  expect(STREAMS.map((method) => call(method).error)).toEqual([UNPROCESSED, UNPROCESSED, ""]);
-});
-
-test.each(["elected", "lost"])("a stream that requires a leader waits until one is %s", (end) => {
-  const { redirector, call, become, opened } = member();
-  become("waiting", false);
-  call(WatchService.watch, { ...GO, hasleader: "true" });
-  expect(opened).toEqual([]);
-  if (end === "lost") redirector.onLeaderLost();
-  else become("serving");
-  expect(opened).toHaveLength(1);
-});
-
-test.each([
-  [put, ""],
-  [AuthService.authenticate, rpcErrors.authNotEnabled.message],
-])(
-  "$path is admitted in its ninth attempt, and redirected again in the next fault",
-  (method, last) => {
-    const { call, become, timers } = member();
-    become("stalled");
-    const errors = Array.from({ length: 9 }, () => {
-      timers.advance(25);
-      return call(method).error;
-    });
-    expect(errors).toEqual([...Array(8).fill(REJECTED), last]);
-    become("serving");
-    become("stalled");
-    expect(call(method).error).toBe(REJECTED);
+test.each(["waiting", "stalled", "unreachable", "lagging", "isolated"] as const)(
+  "a member that is %s neither ends, holds nor rejects a stream",
+  (state) => {
+    const { call, become, opened, timers } = member();
+    const open = () => STREAMS.map((method) => call(method, { ...GO, hasleader: "true" }));
+    open();
+    become(state);
+    // This call leaves, so the client has another member.
+    call(put);
+    timers.advance(2000);
+    call(put);
+    open();
+    expect(opened.map(({ ended }) => ended)).toEqual(Array(6).fill(false));
   },
 );
 
-test("a RangeStream is refused only after a call has left, and its repetition is admitted", () => {
+test.each([
+  [rpcErrors.noLeader, ""],
+  [rpcErrors.permissionDenied, REJECTED],
+])("rejections wait for the next stream only after no leader: $message", (error, immediately) => {
+  const { call, become, opened, timers } = member();
+  call(WatchService.watch);
+  become("lagging");
+  opened[0]?.fail(error.code, error.message);
+  const write = call(put);
+  expect(write.error).toBe(immediately);
+  timers.advance(550);
+  expect(write.error).toBe(REJECTED);
+});
+
+test("a call is admitted in its ninth attempt, and redirected again in the next fault", () => {
   const { call, become, timers } = member();
   become("stalled");
-  call(put);
-  expect(call(rangeStream).error).toBe("");
-  timers.advance(2000);
-  call(put);
-  expect([call(rangeStream).error, call(rangeStream).error]).toEqual([UNPROCESSED, ""]);
+  const errors = Array.from({ length: 9 }, () => {
+    timers.advance(25);
+    return call(put).error;
+  });
+  expect(errors).toEqual([...Array(8).fill(REJECTED), ""]);
+  become("serving");
+  become("stalled");
+  expect(call(put).error).toBe(REJECTED);
 });

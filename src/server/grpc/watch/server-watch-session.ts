@@ -11,7 +11,6 @@ import { bytesIn, EMPTY_BYTES } from "../../../base/bytes.ts";
 import { NOBODY } from "../../../core/apply/index.ts";
 import type {
   HubStream,
-  Resumption,
   WatchDelivery,
   WatchHub,
   WatchRange,
@@ -214,12 +213,6 @@ export class ServerWatchSession implements WatchSink {
     if (this.#stream.laggingCount > 0) return false;
     this.#control({ watchId: POSITION_WATCH_ID });
     return true;
-  }
-
-  /** See `WatchHub.prepareResume`. */
-  prepareResume(resumesAfterProgress: boolean): Resumption {
-    if (this.#closed) return "inexact";
-    return this.#context.hub.prepareResume(this.#stream, resumesAfterProgress);
   }
 
   /** Ends the stream with this status. */

@@ -91,10 +91,6 @@ export class WatchService {
     return session;
   };
 
-  get sessions(): Iterable<ServerWatchSession> {
-    return this.#sessions;
-  }
-
   /** The member lost its leader: streams that require one end, others stay. */
   onLeaderLost(): void {
     for (const session of [...this.#sessions]) {

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { crc32c } from "../../base/crc32c.ts";
+import { DEADLINE_STEP_MS, REMEMBERED_MAX } from "./limits.ts";
+import { RedirectedConnection, type Verdict } from "./redirected-connection.ts";
+import { type Attempt, Sample } from "./sample.ts";
+
+interface Call {
+  readonly path: string;
+  /** `host:port`, which identifies the connection. */
+  readonly peerAddress: string;
+  readonly deadlineMs: number | undefined;
+}
+
+/** What a member learns about its clients while it redirects them. */
+export class RedirectedClients {
+  readonly #connections = new Map<string, RedirectedConnection>();
+  readonly #calls = new Map<string, Sample>();
+
+  decide({ path, peerAddress, deadlineMs }: Call, request: Uint8Array, nowMs: number): Verdict {
+    const attempt = { key: crc32c(request, crc32c(Buffer.from(path))), deadlineMs, atMs: nowMs };
+    const { keepsReturning } = this.#follow(peerAddress, attempt);
+    return this.#connectionOf(peerAddress).decide(attempt, keepsReturning);
+  }
+
+  /** The client will open this stream again, at its next endpoint. */
+  onStreamEnded(peerAddress: string, nowMs: number): void {
+    this.#connectionOf(peerAddress).onStreamEnded(nowMs);
+  }
+
+  /** A proxy such as nginx sends each attempt on another connection, so each call is followed by its host too. */
+  #follow(peerAddress: string, attempt: Attempt): Sample {
+    const step = Math.floor((attempt.deadlineMs ?? 0) / DEADLINE_STEP_MS);
+    const name = `${peerAddress.replace(/:\d+$/, "")} ${attempt.key} ${step}`;
+    const call = this.#calls.get(name);
+    if (!call || call.hasLeft(attempt.atMs))
+      return remember(this.#calls, name, new Sample(attempt));
+    call.follow(attempt);
+    return call;
+  }
+
+  #connectionOf(address: string): RedirectedConnection {
+    const connections = this.#connections;
+    return connections.get(address) ?? remember(connections, address, new RedirectedConnection());
+  }
+}
+
+function remember<Value>(map: Map<string, Value>, key: string, value: Value): Value {
+  if (map.size >= REMEMBERED_MAX) map.delete(map.keys().next().value ?? "");
+  map.set(key, value);
+  return value;
+}
