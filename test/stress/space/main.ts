@@ -26,7 +26,8 @@ function violationOf(step: Step, result: StepResult, quotas: number, logs: strin
   const { outcome, wasWarned, freeBytes } = result;
   if (outcome === "ok") return undefined;
   if (outcome === "exit") return "a member has exited";
-  if (outcome === "stuck" || outcome === "defrag") {
+  if (outcome === "stuck") return "free disk space has not ended the alarm";
+  if (outcome === "disk" || outcome === "defrag") {
     const isLogged = logs.some((log) => log.includes("the disk itself is almost full"));
     if (!isLogged) return "a compaction has not ended the alarm, and no log says why";
   }
@@ -61,7 +62,7 @@ async function runCase(server: ServerCommand, name: string, given: VolumeCase): 
       violations.push(`${name}, ${step}: ${violation}`);
       console.error(run.logs.map((log) => log.slice(-3000)).join("\n---\n"));
     }
-    if (result.outcome === "exit" || result.outcome === "stuck") break;
+    if (["disk", "stuck", "exit"].includes(result.outcome)) break;
   }
   console.log(`| ${cells.join(" | ")} |`);
   return violations;

@@ -19,9 +19,10 @@ export type Step = (typeof STEPS)[number];
 
 /**
  * From best to worst. `no space`: the copy did not fit, and writes continued. `alarm`: writes stopped until a
- * compaction and a disarm; for `fill` that is `ok`. `defrag`: they needed a defragmentation too. `stuck`: nothing helped.
+ * compaction and a disarm; for `fill` that is `ok`. `defrag`: they needed a defragmentation too.
+ * `disk`: they needed more disk space. `stuck`: nothing helped.
  */
-export type Outcome = "ok" | "no space" | "alarm" | "defrag" | "stuck" | "exit";
+export type Outcome = "ok" | "no space" | "alarm" | "defrag" | "disk" | "stuck" | "exit";
 
 export interface StepResult {
   readonly outcome: Outcome;
@@ -48,6 +49,10 @@ const DELETED_SHARE = 0.1;
 /** The history between two compactions, of the quota. */
 const HISTORY_SHARE = 0.1;
 const SNAPSHOT_COUNT = 100;
+/** Another file on each volume, which the operator deletes if nothing else helps. */
+const BALLAST_BYTES = 64 * MIB;
+/** What the volume needs for that file: ext4's inode tables take a 64th. */
+const BALLAST_VOLUME_BYTES = 65 * MIB;
 const RETRIES = 300;
 const RETRY_MS = 10;
 /** A member that lacks space raises its alarm again within this time. */
@@ -121,8 +126,12 @@ export class VolumeRun {
   ): Promise<VolumeRun> {
     const disks: SmallDisk[] = [];
     for (const at of MEMBERS) {
-      const disk = await SmallDisk.mount(join(directory, `volume-${at}`), given.volumeBytes);
+      const disk = await SmallDisk.mount(
+        join(directory, `volume-${at}`),
+        given.volumeBytes + BALLAST_VOLUME_BYTES,
+      );
       cleanup.defer(() => disk.unmount());
+      await disk.fill((await disk.freeBytes()) - BALLAST_BYTES);
       disks.push(disk);
     }
     const cluster = await TestCluster.start(Array(MEMBERS.length).fill(server), directory, {
@@ -240,7 +249,7 @@ export class VolumeRun {
   }
 
   /** Does the least that lets writes continue. */
-  async #resumeWrites(): Promise<"ok" | "alarm" | "defrag" | "stuck"> {
+  async #resumeWrites(): Promise<Outcome> {
     const client = this.#client;
     const isWritable = async (): Promise<boolean> => {
       if ((await this.#write()) === 0) return false;
@@ -255,7 +264,11 @@ export class VolumeRun {
     if (await isWritable()) return "alarm";
     await this.#defragmentAll();
     await disarm(client);
-    return (await isWritable()) ? "defrag" : "stuck";
+    if (await isWritable()) return "defrag";
+    for (const disk of this.#disks) disk.free();
+    await delay(ALARM_MS);
+    await disarm(client);
+    return (await isWritable()) ? "disk" : "stuck";
   }
 
   async #compacted(client: GrpcClient): Promise<void> {
