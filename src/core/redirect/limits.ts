@@ -50,6 +50,8 @@ export const HAS_OTHERS_MS = 5000;
 export const ADMITTED_MS = 60_000;
 /** After a stream has ended with "no leader", the rejections on its connection wait for this long. */
 export const REOPEN_MS = 550;
+/** They wait in this many rounds, since an application may pause for two seconds before it watches again. */
+export const REOPEN_ROUNDS = 4;
 /** Up to this many rejections do not wait for a stream; see `onStreamEnded`. */
 export const UNDELAYED_CALLS_MAX = 2;
 

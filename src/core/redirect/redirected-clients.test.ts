@@ -160,6 +160,13 @@ test("a sample that returns without a backoff is not delayed for a stream", () =
   expect([at(1, 5000), at(1, 5000, 2)]).toEqual([0, 549]);
 });
 
+test("rejections wait for a stream in four rounds", () => {
+  const { clients, at } = connection();
+  clients.onStreamEnded("host:0", 0);
+  const delays = [500, 1000, 2000, 2200].map((nowMs, request) => at(nowMs, 9000, request));
+  expect(delays).toEqual([50, 100, 200, 0]);
+});
+
 test("once the sample has returned twice, younger calls wait, and older ones do not", () => {
   const { at } = connection();
   expect([at(0, 5000), at(25, 5000), at(25, 5001, 2)]).toEqual([0, 0, 0]);

@@ -4,6 +4,7 @@ import {
   ADMITTED_MS,
   HAS_OTHERS_MS,
   REOPEN_MS,
+  REOPEN_ROUNDS,
   TIME_LEFT_MS_MIN,
   UNDELAYED_CALLS_MAX,
 } from "./limits.ts";
@@ -19,7 +20,7 @@ export class RedirectedConnection {
   #sample: Sample | undefined;
   #admittedUntilMs = 0;
   #hasOthersUntilMs = 0;
-  readonly #streams = { ended: 0, reopenedMs: 0, undelayedCalls: 0 };
+  readonly #streams = { ended: 0, endedMs: -Infinity, undelayedCalls: 0 };
 
   /** `keepsReturning`: the call has returned too often, on whichever connections. */
   decide(attempt: Attempt, keepsReturning: boolean): Verdict {
@@ -40,7 +41,7 @@ export class RedirectedConnection {
    */
   onStreamEnded(nowMs: number): void {
     const streams = this.#streams;
-    streams.reopenedMs = nowMs + REOPEN_MS;
+    streams.endedMs = nowMs;
     streams.undelayedCalls = streams.ended++ % (UNDELAYED_CALLS_MAX + 1);
   }
 
@@ -64,8 +65,18 @@ export class RedirectedConnection {
     return "admit";
   }
 
+  /** The end of the current round of waiting for a stream; 0 after the last. */
+  #reopenedMs(nowMs: number): number {
+    const { endedMs } = this.#streams;
+    const round = 1 + Math.floor((nowMs - endedMs) / REOPEN_MS);
+    return round <= REOPEN_ROUNDS ? endedMs + round * REOPEN_MS : 0;
+  }
+
   #takeDelayMs(attempt: Attempt): number {
-    const untilMs = Math.max(this.#streams.reopenedMs, this.#sample?.slowsUntilMs(attempt) ?? 0);
+    const untilMs = Math.max(
+      this.#reopenedMs(attempt.atMs),
+      this.#sample?.slowsUntilMs(attempt) ?? 0,
+    );
     const delayMs = untilMs - attempt.atMs;
     if (delayMs <= 0 || delayMs > timeLeftMs(attempt) - TIME_LEFT_MS_MIN.usually) return 0;
     return this.#streams.undelayedCalls-- > 0 ? 0 : delayMs;
