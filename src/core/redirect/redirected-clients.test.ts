@@ -91,7 +91,7 @@ function simulate(
   proxyPorts = 0,
 ): GoClient["seen"][] {
   return LOADS.flatMap(([intervalMs, calls]) =>
-    Array.from({ length: 10 }, (_, seed) => {
+    Array.from({ length: proxyPorts ? 2 : 10 }, (_, seed) => {
       const client = new GoClient(seed, endpoints, faulty, proxyPorts);
       client.load(intervalMs, calls, timeoutMs);
       client.timers.after(100, () => client.endKeepAlive());

@@ -5,10 +5,17 @@
 // follows one rejected call of each connection, its *sample*. If the sample keeps returning, the
 // connection has no better member.
 //
-// A returning call has the same bytes, and at least one backoff less time left. Calls that only look
-// like that, such as a fast loop of equal calls without deadlines, are admitted, and wait as in etcd.
+// A returning call has the same bytes and deadline, and at least one backoff less time left. Calls that only
+// look like that, such as a fast loop of equal calls without deadlines, are admitted, and wait as in etcd.
 
-import { BACKOFF_MS, LONG_SAMPLE, RETURN_MS_MAX, RETURNS_MAX, SLOWED } from "./limits.ts";
+import {
+  BACKOFF_MS,
+  DEADLINE_STEP_MS,
+  LONG_SAMPLE,
+  RETURN_MS_MAX,
+  RETURNS_MAX,
+  SLOWED,
+} from "./limits.ts";
 
 /** One arrival of a unary call. Times are monotonic. */
 export interface Attempt {
@@ -20,6 +27,10 @@ export interface Attempt {
 
 /** Without a deadline, only the difference between two results has a meaning. */
 const leftMsOf = ({ deadlineMs = 0, atMs }: Attempt): number => deadlineMs - atMs;
+
+const looksEqual = (one: Attempt, other: Attempt): boolean =>
+  one.key === other.key &&
+  Math.abs((one.deadlineMs ?? 0) - (other.deadlineMs ?? 0)) <= DEADLINE_STEP_MS;
 
 /** A rejected call, and how often it has returned. */
 export class Sample {
@@ -46,8 +57,7 @@ export class Sample {
   get hasReturnedForLong(): boolean {
     const [first, last] = [this.#first, this.#last];
     if (last.deadlineMs === undefined || this.#returns < LONG_SAMPLE.returns) return false;
-    // Either time alone could come from other calls with the same bytes.
-    return Math.min(leftMsOf(first) - leftMsOf(last), last.atMs - first.atMs) >= LONG_SAMPLE.ms;
+    return last.atMs - first.atMs >= LONG_SAMPLE.ms;
   }
 
   hasLeft(nowMs: number): boolean {
@@ -67,7 +77,7 @@ export class Sample {
   /** Returns whether the attempt is one of this call, and counts it if it follows a backoff. */
   follow(attempt: Attempt): boolean {
     const spentMs = leftMsOf(this.#last) - leftMsOf(attempt);
-    if (attempt.key !== this.key || spentMs <= 0) return false;
+    if (!looksEqual(attempt, this.#first) || spentMs <= 0) return false;
     // With several endpoints, only some attempts follow a backoff.
     if (spentMs < BACKOFF_MS) return attempt.atMs - this.#last.atMs < 2 * BACKOFF_MS;
     this.#returns++;
