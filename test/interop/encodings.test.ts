@@ -22,7 +22,9 @@ import { call, type RandomCall, RandomRequests } from "./random-requests.ts";
 const REQUESTS = Number(process.env["ENCODINGS_REQUESTS"] ?? 1000);
 const SEED = Number(process.env["ENCODINGS_SEED"] ?? 1);
 const REQUESTS_PER_ROUND = 500;
-const CONCURRENT = 25;
+const CONCURRENT = 100;
+/** With more permissions in a role, etcd orders those of one key arbitrarily (docs/compatibility.md). */
+const GRANTS_PER_ROUND_MAX = 12;
 const DEVIATION_PERCENT = 20;
 const [USERS, ROLES] = [
   ["u1", "u2"],
@@ -74,10 +76,16 @@ function hasInvalidRange({ success, failure }: TxnRequest, isNested = false): bo
 /** Reads make no entry. */
 const READS = /\/(Range|HashKV|LeaseTimeToLive|LeaseLeases)$/;
 
-function nextCall(random: SeededRandom, requests: RandomRequests): RandomCall {
-  for (;;) {
+function* callsOfRound(
+  random: SeededRandom,
+  requests: RandomRequests,
+): Generator<RandomCall, never> {
+  for (let grants = 0; ; ) {
     const next = random.chance(10) ? administration(random, requests) : requests.next();
-    if (!READS.test(next.method.path) && !dependsOnRelease(next)) return next;
+    const { path } = next.method;
+    if (READS.test(path) || dependsOnRelease(next)) continue;
+    if (path !== AuthService.roleGrantPermission.path || ++grants <= GRANTS_PER_ROUND_MAX)
+      yield next;
   }
 }
 
@@ -101,7 +109,10 @@ test.for(peerCommands())(
   "$name and etcdx have the same state after requests in other encodings",
   { timeout: 120_000 + 20 * REQUESTS },
   async (etcd) => {
-    const { cluster, clients, sameState } = await mixedCluster(etcd, ["--unsafe-no-fsync"]);
+    const { cluster, clients, sameState } = await mixedCluster(etcd, [
+      "--unsafe-no-fsync",
+      "--log-level=error",
+    ]);
     const random = new SeededRandom(SEED);
     const requests = new RandomRequests(random, 12);
     const isOlder = etcd.name !== genuineCommand()?.name;
@@ -114,12 +125,16 @@ test.for(peerCommands())(
       );
     };
     let succeeded = 0;
-    for (let sent = CONCURRENT; sent <= REQUESTS; sent += CONCURRENT) {
-      const calls = Array.from({ length: CONCURRENT }, () => sendToAny(nextCall(random, requests)));
-      succeeded += (await Promise.all(calls)).filter(Boolean).length;
-      const { header } = await clients[0].unary(KVService.put, { key: "last" });
-      requests.revision = header?.revision ?? 0;
-      if (sent % REQUESTS_PER_ROUND !== 0) continue;
+    for (let round = 0; round < REQUESTS / REQUESTS_PER_ROUND; round++) {
+      await Promise.all(ROLES.map((role) => sendToAny(call(AuthService.roleDelete, { role }))));
+      await Promise.all(ROLES.map((name) => sendToAny(call(AuthService.roleAdd, { name }))));
+      const calls = callsOfRound(random, requests);
+      for (let sent = 0; sent < REQUESTS_PER_ROUND; sent += CONCURRENT) {
+        const results = Array.from({ length: CONCURRENT }, () => sendToAny(calls.next().value));
+        succeeded += (await Promise.all(results)).filter(Boolean).length;
+        const { header } = await clients[0].unary(KVService.put, { key: "last" });
+        requests.revision = header?.revision ?? 0;
+      }
       // The hash covers the history of the whole round.
       const { revision } = await sameState();
       expect(await sendToAny(call(KVService.compact, { revision, physical: true }))).toBe(true);
