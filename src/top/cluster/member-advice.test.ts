@@ -37,13 +37,21 @@ test("a member that is down is started or replaced, whatever its name is", () =>
 
 test.each([
   ["errors", { errors: [alarm(1, "NOSPACE")] }, "alarm disarm"],
-  ["errors", { errors: [alarm(1, "NOSPACE")], dbSize: 8e9, dbSizeInUse: 8e9 }, "raise its quota"],
   ["errors", { errors: [alarm(1, "CORRUPT")] }, "hashkv"],
-  ["size", { dbSizeInUse: 7e9, dbSize: 7e9 }, "raise its quota"],
   ["index", { raftAppliedIndex: 12_990_000 }, "It is 10,000 entries behind"],
 ])("%s: %o", (_, more, expected) => {
   const advice = adviceAfter((state) => state.answered(idOf(1), status(1, 2, more), 1, START_MS));
   expect(advice).toContain(expected);
+});
+
+test.each([
+  { errors: [alarm(1, "NOSPACE")], dbSize: 8e9, dbSizeInUse: 8e9 },
+  { dbSize: 7e9, dbSizeInUse: 7e9 },
+])("data that fills the stores of all members needs a higher quota: %o", (more) => {
+  const advice = adviceAfter((state) => {
+    for (const id of [1, 2, 3]) state.answered(idOf(id), status(id, 2, more), 1, START_MS);
+  });
+  expect(advice).toContain("raise its quota");
 });
 
 test("a clock that differs from the others' is set", () => {
