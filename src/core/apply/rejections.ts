@@ -32,11 +32,13 @@ export class Rejections {
     return request.txn.success.some(readsRevision) || request.txn.failure.some(readsRevision);
   }
 
-  /** The error that the request would get if it were applied next. */
+  /** The error that such a check would give the request if it were applied next. */
   *predict(request: Request, caller: Caller): Steps<ApplyError | undefined> {
     const error = this.#withoutKeys(request, caller);
     if (error !== undefined || request.kind !== "txn") return error;
-    return yield* txnRejection(this.#state.store, this.#state.leases, request.txn);
+    const failure = yield* txnRejection(this.#state.store, this.#state.leases, request.txn);
+    // Every release checks the puts, and only the entry does so on the state that its compares saw.
+    return failure === "compacted" || failure === "futureRevision" ? failure : undefined;
   }
 
   #withoutKeys(request: Request, caller: Caller): ApplyError | undefined {
