@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Protobuf has many encodings of one message, and the decoders of etcd's releases disagree on some:
-// 3.6.17 reads an empty `range_end` that is on the wire as "all later keys". They agree on what Go's
-// encoder writes: known fields in ascending order, no defaults, and the shortest varints (ADR 76).
+// 3.6.17 reads an empty `range_end` that is on the wire as "all later keys". They agree on what the
+// encoder of 3.6 writes: known fields in ascending order, no defaults, and the shortest varints
+// (ADR 76).
 
 import { WireReader } from "../base/wire-reader.ts";
 import { enumValues, messageFields } from "./gen/schema.ts";
