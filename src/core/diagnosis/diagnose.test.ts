@@ -552,18 +552,19 @@ test("a member that has not started does not make etcd pass the checks of etcdx"
   expect(skipped.map(({ check }) => check)).toEqual(expect.arrayContaining(["scrubs", "backups"]));
 });
 
-test.each([
+test.each<[string, number, number, number, boolean, string?]>([
   ["a file above the quota", 7e7, 1.1e9, 0, false],
-  ["that file after a compaction", 7e7, 0.6e9, 0.5e9, true],
+  ["that file after a compaction", 7e7, 0.6e9, 0.5e9, true, "none"],
+  ["the same at a release that reports no shortage", 7e7, 0.6e9, 0.5e9, false],
   ["a file within the quota", 5e7, 1e6, 0, true],
   ["a disk that is almost full", 4e7, 0.6e9, 0.5e9, false],
 ])(
   "on a small disk, a disarm is offered only if it holds: %s",
-  (_, disk, pagesBytes, freeBytes, isOffered) => {
+  (_, disk, pagesBytes, freeBytes, isOffered, shortage = undefined) => {
     const member = {
       ...NOSPACE,
       status: { freeBytes },
-      metrics: { disk: diskWith(disk), pagesBytes },
+      metrics: { disk: diskWith(disk), pagesBytes, shortage },
     };
     const [first] = diagnose(factsWith([member])).findings;
     expect(first?.remedy?.command.includes("alarm disarm") ?? false).toBe(isOffered);

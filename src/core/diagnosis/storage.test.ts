@@ -7,8 +7,8 @@ import { type Change, factsWith } from "./testing/sample-facts.ts";
 test.each([
   ["a copy fits on a full disk", "defrag", 78e6, 40e6, "1"],
   ["the disk has space", "alarm", 90e6, 40e6, "1"],
-  ["no copy fits", "alarm", 78e6, 72e6, "1"],
-  ["a copy would leave less than 8 MiB", "alarm", 48e6, 40e6, "1"],
+  ["no copy fits", undefined, 78e6, 72e6, "1"],
+  ["a copy would leave less than 8 MiB", undefined, 48e6, 40e6, "1"],
   ["there is no leader", undefined, 78e6, 40e6, undefined],
 ])(
   "if %s, NOSPACE of an earlier release beside free pages has the remedy %s",

@@ -47,7 +47,6 @@ const COMPACTION_DUE_MS = { etcdx: 3_600_000, etcd: 25 * 3_600_000 };
 /** Less free space in a file is worth no defragmentation, unless the file takes half of the quota. */
 const FRAGMENTED_BYTES = 10_000_000;
 const PREFIXES_NAMED = 10;
-const DISARM = "etcdx ctl alarm disarm";
 const FULL_PAGE = "space.md#recover-from-database-space-exceeded";
 const DIFFERENT_DATA = {
   severity: "critical",
@@ -164,12 +163,8 @@ function freeingDisk(facts: Facts, member: MemberFacts) {
   const lacking = shortage ?? shortageOf(freeOf(disk), member.status?.freeBytes ?? 0);
   // The guard has counted the free pages already, so returning them would not end this shortage.
   if (lacking === "store") return { advice: STORE_ADVICE };
-  const defrag = returningPages(facts, member, (after) => !shortageOf(freeOf(after), 0));
-  // An earlier release does not say whether its free pages make up for the disk.
-  const text = "The free pages of its file may be enough. Try to allow writes again:";
-  const mayDisarm = lacking === undefined && !facts.members.some(mayLackQuota);
-  const disarm = mayDisarm ? ifCommits(facts, text, DISARM) : undefined;
-  return { advice: DISK_STEPS.advice, remedy: defrag ?? disarm };
+  const remedy = returningPages(facts, member, (after) => !shortageOf(freeOf(after), 0));
+  return { advice: DISK_STEPS.advice, remedy };
 }
 
 /** What keeps a member's alarm NOSPACE from being disarmed; undefined if only the alarm is left. */
@@ -214,7 +209,7 @@ export const alarms: Rule = (facts) => {
       ...alarm,
       summary: `${member ? "" : "the cluster "}has the alarm ${name}, and rejects writes`,
       evidence: `it was raised for ID ${memberId}${member ? ", and stays until it is disarmed" : ", which is not in the member list"}`,
-      remedy: ifCommits(facts, text, DISARM),
+      remedy: ifCommits(facts, text, "etcdx ctl alarm disarm"),
     };
   });
 };
