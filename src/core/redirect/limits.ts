@@ -25,7 +25,7 @@ export const HOLD_TIMEOUTS = 3;
 /** Past this number or size of held writes, further ones are admitted. */
 export const HELD_MAX = 2000;
 export const HELD_BYTES_MAX = 16 * 1024 * 1024;
-/** Past this number of connections, or of rejected calls, the oldest is forgotten. */
+/** At this number of connections, hosts or rejected calls, the member forgets them, and learns again. */
 export const REMEMBERED_MAX = 20_000;
 
 /** How etcd's Go client repeats a call, and when it opens its next keep-alive stream. */
@@ -52,7 +52,7 @@ export const ADMITTED_MS = 60_000;
 export const REOPEN_MS = 550;
 /** They wait in this many rounds, since an application may pause for two seconds before it watches again. */
 export const REOPEN_ROUNDS = 4;
-/** Up to this many rejections do not wait for a stream; see `onStreamEnded`. */
+/** Up to this many rejections do not wait for a stream; see `StreamWait`. */
 export const UNDELAYED_CALLS_MAX = 2;
 
 invariant(DOUBT_TIMEOUTS + REPORT_TIMEOUTS < ISOLATED_TIMEOUTS, "a report counts before silence");

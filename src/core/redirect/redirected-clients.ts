@@ -4,6 +4,7 @@ import { crc32c } from "../../base/crc32c.ts";
 import { DEADLINE_STEP_MS, REMEMBERED_MAX } from "./limits.ts";
 import { RedirectedConnection, type Verdict } from "./redirected-connection.ts";
 import { type Attempt, Sample } from "./sample.ts";
+import { StreamWait } from "./stream-wait.ts";
 
 interface Call {
   readonly path: string;
@@ -12,26 +13,34 @@ interface Call {
   readonly deadlineMs: number | undefined;
 }
 
+const hostOf = (address: string): string => address.replace(/:\d+$/, "");
+
 /** What a member learns about its clients while it redirects them. */
 export class RedirectedClients {
   readonly #connections = new Map<string, RedirectedConnection>();
   readonly #calls = new Map<string, Sample>();
+  readonly #hosts = new Map<string, StreamWait>();
 
   decide({ path, peerAddress, deadlineMs }: Call, request: Uint8Array, nowMs: number): Verdict {
     const attempt = { key: crc32c(request, crc32c(Buffer.from(path))), deadlineMs, atMs: nowMs };
     const { keepsReturning } = this.#follow(peerAddress, attempt);
-    return this.#connectionOf(peerAddress).decide(attempt, keepsReturning);
+    // A new connection may be a proxy's, whose one round robin also places the streams of its others.
+    const isNew = !this.#connections.has(peerAddress);
+    const streams = isNew ? this.#hosts.get(hostOf(peerAddress)) : undefined;
+    return this.#connectionOf(peerAddress).decide(attempt, keepsReturning, streams);
   }
 
   /** The client will open this stream again, at its next endpoint. */
   onStreamEnded(peerAddress: string, nowMs: number): void {
-    this.#connectionOf(peerAddress).onStreamEnded(nowMs);
+    this.#connectionOf(peerAddress).streams.onStreamEnded(nowMs);
+    const host = hostOf(peerAddress);
+    (this.#hosts.get(host) ?? remember(this.#hosts, host, new StreamWait())).onStreamEnded(nowMs);
   }
 
   /** A proxy such as nginx sends each attempt on another connection, so each call is followed by its host too. */
   #follow(peerAddress: string, attempt: Attempt): Sample {
     const step = Math.floor((attempt.deadlineMs ?? 0) / DEADLINE_STEP_MS);
-    const name = `${peerAddress.replace(/:\d+$/, "")} ${attempt.key} ${step}`;
+    const name = `${hostOf(peerAddress)} ${attempt.key} ${step}`;
     const call = this.#calls.get(name);
     if (!call || call.hasLeft(attempt.atMs))
       return remember(this.#calls, name, new Sample(attempt));
@@ -46,7 +55,7 @@ export class RedirectedClients {
 }
 
 function remember<Value>(map: Map<string, Value>, key: string, value: Value): Value {
-  if (map.size >= REMEMBERED_MAX) map.delete(map.keys().next().value ?? "");
+  if (map.size >= REMEMBERED_MAX) map.clear();
   map.set(key, value);
   return value;
 }
