@@ -89,13 +89,12 @@ function simulate(
   faulty: number,
   timeoutMs?: number,
   proxyPorts = 0,
-  hasStream = true,
 ): GoClient["seen"][] {
   return LOADS.flatMap(([intervalMs, calls]) =>
     Array.from({ length: proxyPorts ? 2 : 10 }, (_, seed) => {
       const client = new GoClient(seed, endpoints, faulty, proxyPorts);
       client.load(intervalMs, calls, timeoutMs);
-      if (hasStream) client.timers.after(100, () => client.endKeepAlive());
+      client.timers.after(100, () => client.endKeepAlive());
       client.timers.advance(5000);
       return client.seen;
     }),
@@ -130,10 +129,7 @@ test.each([
 test.each([1, 3, 5].flatMap((size) => [1, 8, 60_000].map((ports) => [size, ports] as const)))(
   "behind a proxy to %i members with %i connections, no call uses up its attempts",
   (size, ports) => {
-    // Rejections that wait for a stream can be too slow for an admission.
-    for (const seen of simulate(size, size, 30_000, ports))
-      expect(seen.mostAttempts).toBeLessThan(100);
-    for (const seen of simulate(size, size, 30_000, ports, false)) {
+    for (const seen of simulate(size, size, 30_000, ports)) {
       expect(seen.admitted).toBeGreaterThan(15);
       expect(seen.mostAttempts).toBeLessThan(100);
     }

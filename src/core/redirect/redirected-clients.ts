@@ -15,6 +15,9 @@ interface Call {
 
 const hostOf = (address: string): string => address.replace(/:\d+$/, "");
 
+const nameOf = (address: string, { key, deadlineMs = 0 }: Attempt): string =>
+  `${hostOf(address)} ${key} ${Math.floor(deadlineMs / DEADLINE_STEP_MS)}`;
+
 /** What a member learns about its clients while it redirects them. */
 export class RedirectedClients {
   readonly #connections = new Map<string, RedirectedConnection>();
@@ -23,9 +26,11 @@ export class RedirectedClients {
 
   decide({ path, peerAddress, deadlineMs }: Call, request: Uint8Array, nowMs: number): Verdict {
     const attempt = { key: crc32c(request, crc32c(Buffer.from(path))), deadlineMs, atMs: nowMs };
-    const { keepsReturning } = this.#follow(peerAddress, attempt);
+    const name = nameOf(peerAddress, attempt);
     // A new connection may be a proxy's, whose one round robin also places the streams of its others.
-    const isNew = !this.#connections.has(peerAddress);
+    // A call waits for those only once: otherwise its returns would be too far apart to admit it.
+    const isNew = !this.#connections.has(peerAddress) && !this.#calls.has(name);
+    const { keepsReturning } = this.#follow(name, attempt);
     const streams = isNew ? this.#hosts.get(hostOf(peerAddress)) : undefined;
     return this.#connectionOf(peerAddress).decide(attempt, keepsReturning, streams);
   }
@@ -38,9 +43,7 @@ export class RedirectedClients {
   }
 
   /** A proxy such as nginx sends each attempt on another connection, so each call is followed by its host too. */
-  #follow(peerAddress: string, attempt: Attempt): Sample {
-    const step = Math.floor((attempt.deadlineMs ?? 0) / DEADLINE_STEP_MS);
-    const name = `${hostOf(peerAddress)} ${attempt.key} ${step}`;
+  #follow(name: string, attempt: Attempt): Sample {
     const call = this.#calls.get(name);
     if (!call || call.hasLeft(attempt.atMs))
       return remember(this.#calls, name, new Sample(attempt));
