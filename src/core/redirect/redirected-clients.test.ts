@@ -169,6 +169,19 @@ test("rejections wait for the stream of another connection only on a new one of 
   expect(delays).toEqual([500, 500, 0, 0]);
 });
 
+test("behind a proxy, a retry does not wait for a stream again, but a later poll does", () => {
+  const clients = new RedirectedClients();
+  clients.onStreamEnded("proxy:1", 0);
+  const delays = [500, 575, 1500].map((nowMs) =>
+    clients.decide(
+      { path: "get", peerAddress: `proxy:${nowMs}`, deadlineMs: undefined },
+      Uint8Array.of(1),
+      nowMs,
+    ),
+  );
+  expect(delays).toEqual([50, 0, 150]);
+});
+
 test("rejections wait for a stream in four rounds", () => {
   const { clients, at } = connection();
   clients.onStreamEnded("host:0", 0);

@@ -29,7 +29,8 @@ export class RedirectedClients {
     const name = nameOf(peerAddress, attempt);
     // A new connection may be a proxy's, whose one round robin also places the streams of its others.
     // A call waits for those only once: otherwise its returns would be too far apart to admit it.
-    const isNew = !this.#connections.has(peerAddress) && !this.#calls.has(name);
+    const isNewCall = this.#calls.get(name)?.hasLeft(nowMs) ?? true;
+    const isNew = isNewCall && !this.#connections.has(peerAddress);
     const { keepsReturning } = this.#follow(name, attempt);
     const streams = isNew ? this.#hosts.get(hostOf(peerAddress)) : undefined;
     return this.#connectionOf(peerAddress).decide(attempt, keepsReturning, streams);
