@@ -2,6 +2,7 @@
 
 /** Makes `oclif.manifest.json` from the commands, and `docs/commands.md` from that manifest. */
 import {
+  commandHelp,
   createManifest,
   type Manifest,
   type ManifestCommand,
@@ -11,6 +12,7 @@ import { ownProgram } from "../src/cli/own-program.ts";
 import { ctlProgram } from "../src/commands/ctl/index.ts";
 import { devHelp } from "../src/commands/dev/help.ts";
 import { initHelp } from "../src/commands/init/help.ts";
+import { observe, observeProgram } from "../src/commands/observe/command.ts";
 import { gateway } from "../src/commands/server/gateway.ts";
 import { grpcProxy } from "../src/commands/server/grpc-proxy.ts";
 import { serverHelp } from "../src/commands/server/help.ts";
@@ -29,7 +31,13 @@ export function commandFiles(version: string): Record<string, string> {
     util: ownProgram(utilProgram, "etcdx util"),
     server: { ...proxies, name: "etcdx server" },
   };
-  const manifest = createManifest(topics, [serverHelp, devHelp, ...initHelp], version);
+  const others = [
+    serverHelp,
+    devHelp,
+    ...initHelp,
+    commandHelp(observeProgram, observe, "observe"),
+  ];
+  const manifest = createManifest(topics, others, version);
   return {
     "oclif.manifest.json": `${JSON.stringify(manifest, undefined, 2)}\n`,
     "docs/commands.md": reference(manifest),

@@ -49,6 +49,11 @@ async function runTopic(words: readonly string[]): Promise<number> {
       return runCtl(words, false);
     case "server":
       return runServer("etcdx", rest);
+    case "observe": {
+      const { observeProgram } = await import("./commands/observe/command.ts");
+      const surroundings = { environment: process.env, terminal: processTerminal() };
+      return runProgram(observeProgram, words, surroundings);
+    }
     case "dev":
       return (await import("./commands/dev/run.ts")).runDev(rest);
     case "init":
@@ -85,7 +90,7 @@ async function runOwn(words: readonly string[]): Promise<number> {
   return runOclif(words);
 }
 
-const TOPICS = ["ctl", "dev", "doctor", "init", "server", "top", "util"];
+const TOPICS = ["ctl", "dev", "doctor", "init", "observe", "server", "top", "util"];
 
 /** Shows where a command is that was called without its topic, or the topic with a similar name. */
 async function unknownTopic(word: string): Promise<number> {

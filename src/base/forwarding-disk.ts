@@ -78,6 +78,9 @@ export class ForwardingFile implements DiskFile {
   truncate(size: number): void {
     this.file.truncate(size);
   }
+  writeAsync(bytes: Uint8Array, position: number): Promise<void> {
+    return this.file.writeAsync(bytes, position);
+  }
   fillZeros(position: number, length: number): Promise<void> {
     return this.file.fillZeros(position, length);
   }

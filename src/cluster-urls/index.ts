@@ -11,6 +11,7 @@ export {
 export {
   checkBindUrls,
   checkHostUrls,
+  isLoopback,
   isSecure,
   joinUrls,
   type MemberUrl,

@@ -122,3 +122,7 @@ export function checkHostUrls(urls: readonly MemberUrl[]): string | undefined {
 export function joinUrls(urls: readonly MemberUrl[]): string {
   return urls.map((url) => url.text).join(",");
 }
+
+export function isLoopback({ hostname }: MemberUrl): boolean {
+  return /^(?:localhost|127(?:\.\d+){3}|::1)$/.test(hostname);
+}

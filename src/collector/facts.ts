@@ -3,7 +3,7 @@
 import { withoutCredentials } from "../base/bucket-url.ts";
 import { escapeForScreen } from "../base/terminal-text.ts";
 import type { MemberFacts } from "../core/diagnosis/index.ts";
-import { countedBytes, type MemberState, quotaOf } from "./member-state.ts";
+import { countedBytes, isObserver, type MemberState, quotaOf } from "./member-state.ts";
 import { growth } from "./metrics.ts";
 
 export function memberFacts(member: MemberState, alarms: readonly string[]): MemberFacts {
@@ -13,6 +13,7 @@ export function memberFacts(member: MemberState, alarms: readonly string[]): Mem
     // A member that has not started is named by its peer URL, without the scheme.
     name: withoutCredentials(`//${member.name}`).slice("//".length),
     isLearner: member.isLearner,
+    isObserver: isObserver(member) || undefined,
     state: member.presence,
     problem: withoutCredentials(member.problem),
     peerUrl: withoutCredentials(escapeForScreen(member.peerUrls[0] ?? "URL")),

@@ -9,10 +9,11 @@ export {
   countedBytes,
   errorsIn,
   fileBytesOf,
+  isObserver,
   type MemberAccess,
   type MemberState,
   quotaOf,
   roleOf,
 } from "./member-state.ts";
-export { type Metrics, slowestWithin } from "./metrics.ts";
+export { type Metrics, parseMetrics, slowestWithin } from "./metrics.ts";
 export { Poll } from "./poll.ts";

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Member, StatusResponse } from "../api/gen/etcdserverpb.ts";
+import { isListedAsObserver } from "../base/observer.ts";
 import { escapeForScreen } from "../base/terminal-text.ts";
 import type { Client } from "../client/index.ts";
 import type { MemberFacts } from "../core/diagnosis/index.ts";
@@ -65,10 +66,16 @@ export function nameOf({ ID, name, peerURLs }: Member): string {
   return escapeForScreen(name || address);
 }
 
-export type Role = "leader" | "follower" | "learner" | "no leader";
+export function isObserver({ isLearner, name, urls, presence }: MemberState): boolean {
+  return presence !== "unstarted" && isListedAsObserver({ isLearner, name, clientUrls: urls });
+}
+
+export type Role = "leader" | "follower" | "learner" | "observer" | "no leader";
 
 /** The member's role at its last answer. */
-export function roleOf({ id, status }: MemberState): Role | undefined {
+export function roleOf(member: MemberState): Role | undefined {
+  const { id, status } = member;
+  if (isObserver(member)) return "observer";
   if (status === undefined) return undefined;
   if (status.leader === 0n) return "no leader";
   if (status.leader === id) return "leader";

@@ -65,6 +65,7 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
     bucketLagMs: inMs(value("etcdx_bucket_lag_seconds")),
     bucketIntervalMs: inMs(value("etcdx_bucket_interval_seconds")),
     scrubOverdueMs: inMs(value("etcdx_scrub_overdue_seconds")),
+    observer: observerIn(lines),
     ...listsIn(lines),
     ...storeIn(lines),
     walSyncs: diskSyncs
@@ -101,6 +102,30 @@ const inMs = (seconds: number | undefined): number | undefined => seconds && sec
 function valueIn(lines: readonly string[], name: string): number | undefined {
   const line = lines.find((candidate) => candidate.startsWith(`${name} `));
   return line !== undefined && Number.isFinite(numberIn(line)) ? numberIn(line) : undefined;
+}
+
+function observerIn(lines: readonly string[]): MetricFacts["observer"] {
+  const value = (name: string) => valueIn(lines, `etcdx_observer_${name}`);
+  const labels = (name: string, label: string): string[] =>
+    seriesOf(lines, `etcdx_observer_${name}`).flatMap((one) => (one.value ? one.label(label) : []));
+  const count = (result: string): number => value(`comparisons_total{result="${result}"}`) ?? 0;
+  const peak = (resource: string): number => value(`peak_bytes{resource="${resource}"}`) ?? 0;
+  const lagMs = inMs(value("lag_seconds"));
+  if (lagMs === undefined) return undefined;
+  return {
+    lagMs,
+    restorableMs: inMs(value("restorable_seconds")),
+    comparisons: {
+      equal: count("equal"),
+      different: count("different"),
+      notMade: count("not_made"),
+    },
+    equalMs: inMs(value("equal_seconds")) ?? 0,
+    equalRevisions: value("equal_revisions") ?? 0,
+    oddVoters: labels("odd_voter", "member"),
+    problems: labels("problem", "kind"),
+    peakBytes: { memory: peak("memory"), disk: peak("disk") },
+  };
 }
 
 function storeIn(lines: readonly string[]) {

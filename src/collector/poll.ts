@@ -15,7 +15,7 @@ import { Client, type ClientOptions, parseEndpoint, RpcError } from "../client/i
 import type { EndpointFacts } from "../core/diagnosis/index.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { compareMembers, type HashLimits } from "./divergence.ts";
-import type { MemberAccess, MemberState } from "./member-state.ts";
+import { isObserver, type MemberAccess, type MemberState } from "./member-state.ts";
 import { MetricsReader } from "./metrics-reader.ts";
 
 /** Time limit for a member's status, and the same for a member that did not answer before. */
@@ -90,7 +90,13 @@ export class Poll {
 
   /** A client of a member that answers, or else of the given endpoints. */
   get client(): Client {
-    return this.#up[0]?.client ?? this.#seed;
+    return this.#serving[0]?.client ?? this.#seed;
+  }
+
+  /** The addresses that are up, without those of observers. */
+  get #serving(): Address[] {
+    const ids = this.#state.members.filter(isObserver).map(({ id }) => id);
+    return this.#up.filter(({ status }) => !ids.includes(status?.header?.memberId ?? 0n));
   }
 
   /** The addresses at which this cluster responds. */
@@ -107,7 +113,7 @@ export class Poll {
 
   /** A client of all members that answer; the caller closes it. */
   readonly connect = (adjust = (options: ClientOptions) => options): Client => {
-    const up = this.#up;
+    const up = this.#serving;
     const endpoints = up.length === 0 ? this.#options.endpoints : up.map((one) => one.endpoint);
     return new Client(adjust({ ...this.#options, endpoints }));
   };
@@ -117,9 +123,10 @@ export class Poll {
     return this.#reaching(id)?.client;
   }
 
-  /** The members that answer, to be called one by one. */
+  /** The members that answer, except observers, to be called one by one. */
   members(): readonly MemberAccess[] {
-    return this.#state.members.flatMap(({ id, name }) => {
+    const members = this.#state.members.filter((member) => !isObserver(member));
+    return members.flatMap(({ id, name }) => {
       const client = this.clientOf(id);
       return client === undefined ? [] : [{ name, call: client.call.bind(client) }];
     });

@@ -8,7 +8,13 @@ import { ClusterService } from "../api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../api/rpc-errors.ts";
 import { withoutCredentials } from "../base/bucket-url.ts";
 import { type Client, type ClientOptions, RpcError } from "../client/index.ts";
-import { type ClusterLoad, ClusterState, Poll, readClusterLoad } from "../collector/index.ts";
+import {
+  type ClusterLoad,
+  ClusterState,
+  isObserver,
+  Poll,
+  readClusterLoad,
+} from "../collector/index.ts";
 import type { CertificateFacts, Facts, MemberFacts } from "../core/diagnosis/index.ts";
 import { ownCertificates, presentedCertificate } from "./certificates.ts";
 
@@ -100,8 +106,9 @@ async function readCertificates(
   { members }: ClusterState,
   { endpoints, tls }: ClientOptions,
 ): Promise<CertificateFacts[]> {
-  const ports = members.flatMap(({ name, urls, peerUrls, measured, presence }) => {
-    if (measured?.metrics.isEtcdx || presence === "unstarted") return [];
+  const ports = members.flatMap((member) => {
+    const { name, urls, peerUrls, measured, presence } = member;
+    if (measured?.metrics.isEtcdx || isObserver(member) || presence === "unstarted") return [];
     const sources = { client: urls, peer: peerUrls };
     return Object.entries(sources).flatMap(([port, all]) =>
       all

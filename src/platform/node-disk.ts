@@ -126,6 +126,18 @@ class NodeFile implements DiskFile {
     }
   }
 
+  async writeAsync(bytes: Uint8Array, position: number): Promise<void> {
+    for (let at = 0; at < bytes.length; ) {
+      const descriptor = this.#open("write");
+      await this.#aside("write", (done) => {
+        fs.write(descriptor, bytes, at, bytes.length - at, position + at, (error, count) => {
+          at += count;
+          done(error);
+        });
+      });
+    }
+  }
+
   datasync(): Promise<void> {
     const descriptor = this.#open("fdatasync");
     if (this.#neverSyncs) return Promise.resolve();

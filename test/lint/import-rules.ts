@@ -49,6 +49,7 @@ export const importRules: readonly ImportRule[] = [
   rule("core/quota", "api", "base"),
   rule("core/diagnosis", "base"),
   rule("core/redirect", "base"),
+  rule("core/observer", "base"),
   rule("core/apply", ...engines, "core/backend", "api", "base"),
   // It only passes the backend on to `core/apply`.
   rule("core/replica", "core/redirect", "core/raft", "core/apply", "core/backend", "api", "base"),
@@ -247,6 +248,19 @@ export const importRules: readonly ImportRule[] = [
     "platform",
     "base",
   ),
+  rule(
+    "commands/observe",
+    "commands/server",
+    "cli",
+    "client",
+    "collector",
+    "server",
+    "member",
+    "core",
+    "platform",
+    "api",
+    "base",
+  ),
   rule("commands/util", "cli", "offline", "api", "platform", "base"),
   rule(
     "commands/server",
@@ -348,6 +362,7 @@ export const banRules: readonly BanRule[] = [
     "core/archive",
     "core/quota",
     "core/redirect",
+    "core/observer",
     "core/diagnosis",
   ].map((folder) => ({
     folder,

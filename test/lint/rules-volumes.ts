@@ -42,6 +42,7 @@ export const volumeRules: VolumeRules = {
     "src/server/assembly/migration-preflight.ts": DATA,
     "src/server/assembly/etcd.ts": DATA,
     "src/server/assembly/member-jobs.ts": DATA,
+    "src/server/assembly/observer/snapshot-pacing.ts": DATA,
     "src/server/assembly/start-problems.ts": "--check-config, which starts no member",
     "src/server/assembly/store-file.ts": DATA,
     "src/server/backups/backup-space.ts": "the main thread passes only the data or WAL directory",

@@ -112,6 +112,7 @@ export class Member implements SimMember {
       readIndexRetryTicks: 3,
       catchupEntries: tuning.catchupEntries,
       spareBytes: tuning.spareBytes,
+      isObserver: tuning.observers?.includes(machine.number) === true,
       priorityRequests: tuning.priorityRequests,
       repeatsLostWrites: !random.chance(tuning.switchedOffChance),
       redirectsClients: tuning.switchedOffChance === 0 || machine.number % 2 === 0,

@@ -40,6 +40,8 @@ export interface Tuning {
   /** Entries between two snapshots of a member. */
   readonly snapshotEntries: number;
   readonly learnersMax: number;
+  /** The numbers of the machines that run with `--observer`. */
+  readonly observers?: readonly number[];
   /** Whether leases may be revoked while other requests are refused. */
   readonly priorityRequests: boolean;
   /** Changes of the key index that are committed together. */

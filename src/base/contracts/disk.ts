@@ -48,6 +48,8 @@ export interface DiskFile {
   readInto(target: Uint8Array, position: number): number;
   /** Writes all of `bytes` at `position`, extending the file where needed. */
   write(bytes: Uint8Array, position: number): void;
+  /** A `write` that does not block the caller. The bytes must stay unchanged until it resolves. */
+  writeAsync(bytes: Uint8Array, position: number): Promise<void>;
   /** Makes the data durable (fdatasync). After a rejection nothing more may be acknowledged. */
   datasync(): Promise<void>;
   /** A blocking `datasync`: cheaper than switching threads if nothing else is waiting. */

@@ -17,6 +17,7 @@ const topics: Readonly<Record<string, string>> = {
   dev: "local cluster for development",
   doctor: "diagnosis of the cluster",
   init: "certificates and configuration of a cluster",
+  observe: "continuous backups of a cluster, without a vote",
   server: "server (etcd)",
   top: "live view of the cluster",
   util: "offline tools (etcdutl)",

@@ -16,7 +16,7 @@ const NAME_COLUMN_MIN = 11;
 
 /** Whether the program runs as a topic of `etcdx`, whose help oclif renders. */
 export function hasOclifHelp({ name }: Program): boolean {
-  return name.startsWith("etcdx ");
+  return name === "etcdx" || name.startsWith("etcdx ");
 }
 
 /**

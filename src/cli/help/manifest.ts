@@ -73,7 +73,7 @@ export function createManifest(
   return { version, commands: Object.fromEntries(entries) };
 }
 
-function commandHelp(program: Program, command: Command, id: string): CommandHelp {
+export function commandHelp(program: Program, command: Command, id: string): CommandHelp {
   const { summary, group, args, words } = command;
   const isGroup = subcommands(program, words).length > 0;
   const isOptions = words.join() === "options";

@@ -74,16 +74,18 @@ export interface RunServerDependencies {
   readonly hasTerminal: () => boolean;
 }
 
+/** Loads the server only when it really starts, to keep `--help` and `ctl` fast. */
+export const startServer: StartServer = async (config, logger) => {
+  requireServerPlatform();
+  const embed = await import("../../server/assembly/index.ts");
+  const { heapGrowthPercent, nurseryMib } = embed.memoryBudget(config);
+  if (nurseryMib !== undefined) limitNurseries(nurseryMib);
+  setHeapGrowth(heapGrowthPercent);
+  return embed.startEtcd(config, logger);
+};
+
 const realDependencies: RunServerDependencies = {
-  // Loaded only when a server really starts, to keep `--help` and `ctl` fast.
-  start: async (config, logger) => {
-    requireServerPlatform();
-    const embed = await import("../../server/assembly/index.ts");
-    const { heapGrowthPercent, nurseryMib } = embed.memoryBudget(config);
-    if (nurseryMib !== undefined) limitNurseries(nurseryMib);
-    setHeapGrowth(heapGrowthPercent);
-    return embed.startEtcd(config, logger);
-  },
+  start: startServer,
   signals: process,
   hasTerminal,
 };
@@ -177,7 +179,7 @@ async function serve(
   try {
     await tell("READY=1");
     if (config.logging.format === "short") around.stderr.write(readyText(config));
-    return await waitForEnd(server, signals, log, () => tell("STOPPING=1"));
+    return await waitForEnd(server, config, signals, log, () => tell("STOPPING=1"));
   } finally {
     hangups.release();
     signals.release();
@@ -223,6 +225,7 @@ function followHangups(
 
 async function waitForEnd(
   server: RunningServer,
+  { isObserver }: ServerConfig,
   signals: StopSignals,
   { logger, flush }: ServerLog,
   stopping: () => Promise<void>,
@@ -236,6 +239,8 @@ async function waitForEnd(
   if (end === "removed") {
     const text = "the member has been permanently removed from the cluster";
     logger.log("warn", CALLER, "server error", { error: text });
+    // An observer's data directory can hold its backups.
+    if (isObserver) return ExitCode.ok;
     logger.log("warn", CALLER, "data-dir used by this member must be removed");
     logger.log("info", CALLER, text, { "next-step": "delete its data directory" });
     return ExitCode.ok;

@@ -9,9 +9,8 @@ import { ETCD_VERSION, ETCDX_VERSION } from "../../api/versions.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
-import type { ServerConfig } from "../../server/config/index.ts";
+import { isLoopback, type ServerConfig } from "../../server/config/index.ts";
 
-const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|::1)$/;
 /** The beginnings of etcd's warnings about defaults that are harmless while no other machine can connect. */
 const PRODUCTION_WARNINGS = [
   "Running http and grpc server on single port",
@@ -25,7 +24,7 @@ const REPEATED_ERRORS = ["creating peer listener failed", "bootstrap failed"];
 function isLocal(config: ServerConfig): boolean {
   const { listenClientUrls, listenClientHttpUrls, listenPeerUrls } = config;
   const urls = [...listenClientUrls, ...listenClientHttpUrls, ...listenPeerUrls];
-  return urls.every(({ hostname }) => LOOPBACK.test(hostname));
+  return urls.every(isLoopback);
 }
 
 /** Whether a line of the log is shown. */
@@ -50,14 +49,15 @@ export function shownLines(config: ServerConfig, logger: Logger): Logger {
 
 /** The release, the directory, the URLs, and for a local member without TLS a command to try. */
 export function readyText(config: ServerConfig): string {
-  const urls = config.advertiseClientUrls.map(({ text }) => text).join(" ");
+  const served = config.isObserver ? config.listenClientUrls : config.advertiseClientUrls;
+  const urls = served.map(({ text }) => text).join(" ");
   const lines = [
     `etcdx ${ETCDX_VERSION}, compatible with etcd ${ETCD_VERSION}`,
     `data in ${resolve(config.dataDir)}`,
     `ready in ${(performance.now() / 1000).toFixed(1)} s on ${urls}`,
   ];
   const plain = config.listenClientUrls.find(({ scheme, port }) => scheme === "http" && port !== 0);
-  if (plain !== undefined && isLocal(config)) {
+  if (plain !== undefined && isLocal(config) && !config.isObserver) {
     // Without the scheme, a shell that has the variables of `etcdx dev` would use TLS.
     const endpoint = shellWord(`http://${plain.host}`);
     const command = `${shellWord(programPath())} ctl --endpoints=${endpoint} put greeting hello`;

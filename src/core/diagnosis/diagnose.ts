@@ -15,6 +15,7 @@ import {
   type Rule,
   unknown,
 } from "./finding.ts";
+import { observers, observes, withoutObservers } from "./observers.ts";
 import { withRedirect } from "./redirect.ts";
 import * as speed from "./speed.ts";
 import * as storage from "./storage.ts";
@@ -117,9 +118,12 @@ function addressed(finding: Finding, facts: Facts): Finding {
   };
 }
 
-export function diagnose(facts: Facts): Diagnosis {
+export function diagnose(all: Facts): Diagnosis {
+  const facts = withoutObservers(all);
+  const isObserved = all.members.some((member) => observes(member, all));
+  const chosen = isObserved ? { observer: [() => observers(all)], ...CHECKS } : CHECKS;
   const findings: (Finding & { check: string })[] = [];
-  const checks = Object.entries(CHECKS).map(([check, rules]): CheckResult => {
+  const checks = Object.entries(chosen).map(([check, rules]): CheckResult => {
     const outcomes = outcomesOf(check, rules, facts);
     const found = outcomes.filter(isFinding);
     // Scripts find different hashes under `alarms`, so they are listed there, and only once.

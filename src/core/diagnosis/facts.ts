@@ -38,6 +38,19 @@ const status = object({
   latencyMs: number,
 });
 
+const observer = object({
+  lagMs: number,
+  /** The time up to which its archive has all writes; 0 until it knows. Absent without an archive. */
+  restorableMs: maybe,
+  comparisons: object({ equal: number, different: number, notMade: number }),
+  equalMs: number,
+  equalRevisions: number,
+  oddVoters: texts,
+  /** Each is an `ObserverProblem`. */
+  problems: texts,
+  peakBytes: object({ memory: number, disk: number }),
+});
+
 const metrics = object({
   isEtcdx: bool,
   release: optional(text),
@@ -63,6 +76,7 @@ const metrics = object({
   anonymousMemory: optional(object({ usedBytes: number, limitBytes: number })),
   /** For how long its main thread was blocked in about a minute: the longest time, and the p99. */
   blockedMs: optional(object({ longest: number, p99: number })),
+  observer: optional(observer),
   isAuditFailing: optional(bool),
   reserveBytes: maybe,
   prefixes: list(object({ prefix: text, usedBytes: number, limitBytes: number }), LONG_ITEMS_MAX),
@@ -97,6 +111,7 @@ const member = object({
   id: text,
   name: text,
   isLearner: bool,
+  isObserver: optional(bool),
   /** `unreachable`: not from here, but the other members reach it. */
   state: oneOf("up", "down", "unreachable", "unstarted", "unknown"),
   problem: text,

@@ -13,6 +13,7 @@ export {
   type MetricFacts,
 } from "./facts.ts";
 export { type Finding, spareVoters, titleOf, votersOf } from "./finding.ts";
+export { observes, withoutObservers } from "./observers.ts";
 export { redirectCause } from "./redirect.ts";
 export { LAG_SLOW } from "./speed.ts";
 export { QUOTA_SHORT } from "./storage.ts";

@@ -2,6 +2,7 @@
 
 import { CLUSTER_KEYS } from "../../api/storage-schema.ts";
 import { invariant } from "../../base/invariant.ts";
+import { isListedAsObserver } from "../../base/observer.ts";
 import type { Backend } from "../backend/index.ts";
 import type { MemberChange, MembershipRefusal } from "./change.ts";
 import {
@@ -79,6 +80,11 @@ export class ClusterMembership {
   /** All members, ascending by ID. */
   members(): Member[] {
     return [...this.#members.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+  }
+
+  /** The members that this one may rely on: all others, except observers. */
+  peersOf(id: bigint): Member[] {
+    return this.members().filter((member) => member.id !== id && !isListedAsObserver(member));
   }
 
   removed(): bigint[] {

@@ -371,6 +371,11 @@ export class RawNode {
     return status(this.#raft);
   }
 
+  /** The term of an entry; 0 if the log does not have it. */
+  termOf(index: number): number {
+    return this.#raft.log.termOrZero(index);
+  }
+
   basicStatus(): BasicStatus {
     return basicStatus(this.#raft);
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { goJsonString, goJsonStrings } from "../../base/go-json.ts";
+import { isListedAsObserver } from "../../base/observer.ts";
 
 /** A member in the old store; `core/membership` has the same shape. */
 export interface SnapshotMember {
@@ -37,7 +38,7 @@ function stepsOf({ members, removedIds, version }: SnapshotMembership): Step[] {
     const learner = member.isLearner ? `,"isLearner":true` : "";
     const raft = `{"peerURLs":${goJsonStrings(member.peerUrls)}${learner}}`;
     steps.push({ action: "create", path: `${path}/raftAttributes`, value: raft });
-    if (member.clientUrls.length === 0) continue;
+    if (member.clientUrls.length === 0 && !isListedAsObserver(member)) continue;
     const name = member.name === "" ? "" : `"name":${goJsonString(member.name)},`;
     const attributes = `{${name}"clientURLs":${goJsonStrings(member.clientUrls)}}`;
     steps.push({ action: "set", path: `${path}/attributes`, value: attributes });

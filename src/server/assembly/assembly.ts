@@ -21,6 +21,7 @@ import { type CallTraces, callObservers } from "./traces.ts";
 /** All components of a member; nothing runs yet. */
 export interface Assembly extends MemberBase {
   readonly peers: Peers;
+  readonly health: MemberHealth;
   readonly endpoint: ClientEndpoint;
   readonly auditor: Auditor | undefined;
   readonly backups: BackupJobs | undefined;
@@ -82,7 +83,7 @@ export function assemble(
   cleanup.add(() => endpoint.close());
   cleanup.add(() => loopDelay.stop());
   const backups = config.backups && new BackupJobs({ ...base, peers }, config.backups);
-  return { ...base, peers, endpoint, auditor, backups };
+  return { ...base, peers, health, endpoint, auditor, backups };
 }
 
 /** Starts the audit log, if there is one. It closes after the member has failed its last requests. */

@@ -63,6 +63,7 @@ export class BackupJobs {
       continuesDirectory: (timeline) => volume.continues(timeline, parts.timeline.origin),
       continuesBucket: bucket && ((timeline) => bucket.continues(timeline)),
       position: () => positionOf(parts),
+      ownTag: parts.config.isObserver ? parts.random.intBelow(2 ** 32) : undefined,
       firstRequestTag: () => volume.firstRequestTag(backend.boundary.consistentIndex),
       changed: () => this.#archive?.writeNow(),
     });
@@ -111,6 +112,8 @@ export class BackupJobs {
       timeline: this.#timeline,
       others: () =>
         askPeers(parts, async (urls, id) => {
+          // The voters do not take turns with an observer.
+          if (parts.config.isObserver) return undefined;
           const last = await fetchLastBackup(client, urls);
           return last && { id, ...last };
         }),
@@ -157,7 +160,7 @@ async function askPeers<T>(
 }
 
 /** Undefined without a quorum. */
-function readLinearizably(parts: Parts) {
+export function readLinearizably(parts: Parts) {
   return new Promise<Position | undefined>((resolve) => {
     const serve = (): void => resolve(positionOf(parts));
     parts.member.loop.read({ serve, unserved: () => resolve(undefined) });

@@ -64,7 +64,8 @@ export function watchStore(assembly: Assembly): Scrubber {
   };
   backend.correctBits({
     // The other one of two members is no quorum.
-    isAllowed: () => !config.rejoin || assembly.state.membership.members().length <= 2,
+    isAllowed: () =>
+      !config.rejoin || assembly.state.membership.peersOf(member.loop.memberId).length <= 1,
     corrected: (page) => repaired(CORRECTED_TEXT, [page]),
   });
   const scrubber = new Scrubber({
@@ -175,7 +176,7 @@ function currentHash({ hashes }: Assembly): Promise<StoredHash | undefined> {
 function peerHashes(assembly: Assembly, revision: number): Promise<PeerHash[]> {
   const { client, config, state } = assembly;
   const { clusterId, memberId } = state.identity;
-  const others = state.membership.members().filter(({ id }) => id !== memberId);
+  const others = state.membership.peersOf(memberId);
   const question = { clusterId, revision, timeoutMs: config.requestTimeoutMs };
   return Promise.all(
     others.map(async ({ id, peerUrls }) => ({

@@ -22,4 +22,6 @@ export { certificateFindings } from "./certificate-findings.ts";
 export { type RunningEtcd, startEtcd, systemPlatform } from "./etcd.ts";
 export { memoryBudget } from "./memory-budget.ts";
 export { type Finding, migrationFindings } from "./migration-preflight.ts";
-export { startProblems } from "./start-problems.ts";
+export { exposureProblem } from "./observer/exposure.ts";
+export { configuredPeerClient } from "./ports.ts";
+export { checkWritable, nearestExisting, startProblems } from "./start-problems.ts";

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { errorText } from "../../base/error-text.ts";
+import type { AuthenticatedResult } from "../../core/apply/index.ts";
 import type { AuthStore } from "../../core/auth/index.ts";
 import {
   JwtTokenProvider,
@@ -20,6 +21,8 @@ export interface Logins {
   readonly passwords: Passwords;
   readonly tokens: Tokens;
   readonly access: Access;
+  /** Only an observer has it. */
+  readonly logInLocally: ((username: string) => AuthenticatedResult) | undefined;
 }
 
 export function buildLogins(base: MemberBase): Logins {
@@ -28,7 +31,14 @@ export function buildLogins(base: MemberBase): Logins {
   base.cleanup.add(() => passwords.stop());
   const tokens = buildTokens(base);
   const access = new Access(auth, permissions, tokens, base.member.loop.failedReads.report);
-  return { auth, passwords, tokens, access };
+  const logIn = (username: string): AuthenticatedResult => {
+    const prefix = tokens.newPrefix();
+    const token = `${prefix}.0`;
+    if (prefix !== "") auth.tokens.assign(token, username, base.clock.monotonicMs());
+    return { kind: "authenticated", username, token, authRevision: auth.revision };
+  };
+  const logInLocally = base.config.isObserver ? logIn : undefined;
+  return { auth, passwords, tokens, access, logInLocally };
 }
 
 function buildTokens({ config, engines, member, clock, random, logger }: MemberBase): Tokens {

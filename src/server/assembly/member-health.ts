@@ -15,6 +15,8 @@ const PROBE = RangeRequest.create({ key: Uint8Array.of(0), limit: 1, keysOnly: t
 
 /** The member as its HTTP endpoints see it. */
 export class MemberHealth implements HealthSource {
+  /** What an observer reports instead of raising an alarm. */
+  problem: string | undefined;
   readonly #replica: ReplicaLoop;
   readonly #membership: ClusterMembership;
   readonly #storage: Storage;
@@ -63,7 +65,7 @@ export class MemberHealth implements HealthSource {
 
   linearizableRead(): Promise<void> {
     // A read may still succeed, but load balancers must know that writes do not.
-    const { cause } = this.#diskStall;
+    const cause = this.#diskStall.cause ?? this.problem;
     if (cause !== undefined) return Promise.reject(new Error(cause));
     return new Promise((resolve, reject) => {
       this.#replica.read({

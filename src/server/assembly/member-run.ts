@@ -34,6 +34,8 @@ import { MembershipLog } from "./logs/membership-log.ts";
 import { logQuota } from "./logs/quota-log.ts";
 import { logBeginning, logServing, logSettings, logStore } from "./logs/start-log.ts";
 import { startCompaction, startJobs, startMember } from "./member-jobs.ts";
+import { exposureProblem } from "./observer/exposure.ts";
+import { isVoter } from "./observer/snapshot-pacing.ts";
 import { publishWhenSafe, rejectOldPeers } from "./old-peers.ts";
 import type { Platform } from "./platform.ts";
 import type { Ports } from "./ports.ts";
@@ -145,6 +147,10 @@ export class MemberRun {
     const ended = await Promise.race([joined, this.#end.promise]);
     if (ended?.kind === "failed") throw ended.error;
     if (ended !== undefined) return;
+    if (this.#config.isObserver && !isVoter(assembly)) {
+      const problem = exposureProblem(this.#config, state.membership.members());
+      if (problem !== undefined) throw new Error(problem);
+    }
     removeMarker(this.#platform.disk, paths, "rejoining");
     startJobs(assembly, this.#cleanup);
     scrubber.run().catch(assembly.failed);

@@ -4,7 +4,6 @@
 
 import { statSync } from "node:fs";
 import { CLUSTER_VERSION, withoutPatch } from "../../api/versions.ts";
-import { silentLogger } from "../../base/contracts/logger.ts";
 import { siBytes } from "../../base/si-bytes.ts";
 import { plannedDiskBytes, secondCopyBytes } from "../../base/space.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
@@ -15,10 +14,9 @@ import { diskSpace } from "../../platform/disk-space.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { dataPaths, isGoDataDirectory } from "../bootstrap/index.ts";
 import { joinUrls, parseInitialCluster, type ServerConfig } from "../config/index.ts";
-import { fetchCluster, fetchVersions, PeerClient } from "../peers/index.ts";
-import { outgoingTls } from "../tls/index.ts";
+import { fetchCluster, fetchVersions } from "../peers/index.ts";
 import { oldPeerText } from "./old-peers.ts";
-import { announcedAddress } from "./ports.ts";
+import { configuredPeerClient } from "./ports.ts";
 
 const TIMEOUT_MS = 3000;
 /** Recommended free space, in sizes of the database: the store, the import's sorted runs, an export. */
@@ -143,9 +141,7 @@ export function peerFindings(
 }
 
 async function askPeers(config: ServerConfig): Promise<PeerFacts[]> {
-  const tls = outgoingTls(config.peerTls, silentLogger);
-  const localAddress = config.bindsPeerAddress ? announcedAddress(config) : undefined;
-  const client = new PeerClient({ tls, localAddress });
+  const client = configuredPeerClient(config);
   const own = joinUrls(config.advertisePeerUrls).split(",");
   const parsed = parseInitialCluster(config.initialCluster);
   const named = [...(parsed.ok ? parsed.members : [])].map(([name, urls]) => ({

@@ -5,6 +5,7 @@
 
 import { MIN_CLUSTER_VERSION } from "../../api/versions.ts";
 import { pause } from "../../base/contracts/timers.ts";
+import { isListedAsObserver } from "../../base/observer.ts";
 import { isBefore35, mayHave34Members } from "../../core/membership/index.ts";
 import { DataDirError } from "../bootstrap/index.ts";
 import { fetchVersions, type PeerClient } from "../peers/index.ts";
@@ -44,7 +45,10 @@ export async function publishWhenSafe(assembly: Assembly, cleanup: Cleanup): Pro
   const { config, client, member, state, logger, timers } = assembly;
   const { membership, identity } = state;
   const { loop } = member;
-  const urls = config.advertiseClientUrls.map(({ text }) => text);
+  const own = membership.member(identity.memberId);
+  // An observer that restarts adds no entry, and reports its state without a quorum too.
+  if (config.isObserver && own?.name === config.name && isListedAsObserver(own)) return;
+  const urls = config.isObserver ? [] : config.advertiseClientUrls.map(({ text }) => text);
   const isSafe = (): boolean => !isBefore35(membership.clusterVersion ?? MIN_CLUSTER_VERSION);
   if (isSafe() || membership.size === 1) return member.join(config.name, urls);
   let isStopped = false;

@@ -14,6 +14,7 @@ import {
 } from "../peers/index.ts";
 import type { MemberBase } from "./base.ts";
 import { promotions } from "./metrics/rare-metrics.ts";
+import { SnapshotPacing } from "./observer/snapshot-pacing.ts";
 import { memberOrigin } from "./origin.ts";
 
 /** Everything between this member and the others. */
@@ -21,6 +22,8 @@ export interface Peers {
   readonly links: PeerLinks;
   readonly port: PeerPort;
   readonly snapshots: SnapshotSender;
+  /** Only an observer has it. */
+  readonly pacing: SnapshotPacing | undefined;
   readonly leader: LeaderClient;
   readonly changes: MemberChanges;
   stop(): void;
@@ -60,14 +63,8 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     exportStore: base.exportStore,
     sent: (to, isDone) => loop.snapshotSent(to, isDone),
   });
-  const received = new SnapshotReceiver({
-    disk: base.disk,
-    paths: base.paths,
-    logger,
-    observer: observer.snapshotsReceived,
-    appliedIndex: () => loop.status().appliedIndex,
-  });
-  base.fileWatch.isReceiving = () => received.isReceiving;
+  const received = snapshotReceiver(base, observer.snapshotsReceived);
+  const pacing = config.isObserver ? new SnapshotPacing(base, received) : undefined;
   const leader = leaderClient(base, batches);
   const changes = memberChanges(base, links, leader);
   const port = new PeerPort({
@@ -76,7 +73,7 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     loop,
     membership,
     health,
-    snapshots: received,
+    snapshots: pacing ?? received,
     renewals,
     hashes,
     changes,
@@ -94,7 +91,17 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
   const stop = (): void => {
     for (const part of [snapshots, transport, port]) part.stop();
   };
-  return { links, port, snapshots, leader, changes, stop };
+  return { links, port, snapshots, pacing, leader, changes, stop };
+}
+
+function snapshotReceiver(
+  { disk, paths, logger, member, fileWatch }: MemberBase,
+  observer: ReturnType<typeof peerMetrics>["snapshotsReceived"],
+): SnapshotReceiver {
+  const appliedIndex = (): number => member.loop.status().appliedIndex;
+  const receiver = new SnapshotReceiver({ disk, paths, logger, observer, appliedIndex });
+  fileWatch.isReceiving = () => receiver.isReceiving;
+  return receiver;
 }
 
 function leaderClient(

@@ -176,7 +176,13 @@ function only(urls: ClientUrls, fits: (url: MemberUrl) => boolean): ClientUrls {
   };
 }
 
+/** For requests to the members before this one runs. */
+export function configuredPeerClient(config: ServerConfig): PeerClient {
+  const localAddress = config.bindsPeerAddress ? announcedAddress(config) : undefined;
+  return new PeerClient({ tls: outgoingTls(config.peerTls, silentLogger), localAddress });
+}
+
 /** The first announced IP address; undefined if only names are announced. */
-export function announcedAddress({ advertisePeerUrls }: ServerConfig): string | undefined {
+function announcedAddress({ advertisePeerUrls }: ServerConfig): string | undefined {
   return advertisePeerUrls.map(({ hostname }) => hostname).find((host) => isIP(host) !== 0);
 }

@@ -50,11 +50,15 @@ export async function startProblems(config: ServerConfig): Promise<string[]> {
   return [...new Set(problems)];
 }
 
-/** Checks the directory, or the nearest existing one above it. */
-function checkWritable(directory: string, flag: string): void {
+/** The directory, or the nearest existing one above it. */
+export function nearestExisting(directory: string): string {
   let nearest = directory;
   while (!existsSync(nearest) && dirname(nearest) !== nearest) nearest = dirname(nearest);
-  accessibleDirectory(nearest, flag);
+  return nearest;
+}
+
+export function checkWritable(directory: string, flag: string): void {
+  accessibleDirectory(nearestExisting(directory), flag);
 }
 
 function accessibleDirectory(path: string, flag: string): void {

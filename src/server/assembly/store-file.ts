@@ -32,7 +32,7 @@ export function buildFileWatch(parts: Parts): FileWatch {
   const { backend, state, client, paths, engines, member, storage, metrics } = parts;
   const { clock, timers, logger } = parts;
   const { memberId } = state.identity;
-  const others = () => state.membership.members().filter(({ id }) => id !== memberId);
+  const others = () => state.membership.peersOf(memberId);
   const watch = new FileWatch({
     backend,
     quotaBytes: () => engines.quota.bytes,

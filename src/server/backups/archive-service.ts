@@ -18,6 +18,7 @@ export interface ArchiveRequest {
 
 export interface ArchiveResponse {
   readonly chainStart: number;
+  readonly chainEnd: number;
   readonly newGaps: number;
   readonly newSegments: number;
   readonly awaitsBackup: boolean;
@@ -67,6 +68,7 @@ export class ArchiveService {
       this.#uploads.check().catch((error: unknown) => this.#failed(error));
     return {
       chainStart: writer.chainStart,
+      chainEnd: writer.chainEnd,
       newGaps: writer.gaps - gaps,
       newSegments: writer.segments - segments,
       awaitsBackup: writer.awaitsBackup,

@@ -97,8 +97,12 @@ export class ArchiveWriter {
 
   /** When the oldest entry that is not archived was applied; undefined if there is none. */
   get waitingSinceMs(): number | undefined {
-    const archived = this.#last?.lastIndex ?? 0;
-    return this.#marks.all.find(({ index }) => index > archived)?.unixMs;
+    return this.#marks.all.find(({ index }) => index > this.chainEnd)?.unixMs;
+  }
+
+  /** The last entry that is archived; 0 for none. */
+  get chainEnd(): number {
+    return this.#last?.lastIndex ?? 0;
   }
 
   /** Whether the writer has found its position. Before that, it is unknown which pending uploads a crash has left. */

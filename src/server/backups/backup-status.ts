@@ -8,6 +8,8 @@ export class BackupStatus {
   ownMs = 0;
   /** The latest backup of any member. */
   latestMs = 0;
+  /** The highest Raft index of the backups that are, or were, in the directory. */
+  backupIndex = 0;
   isSaveFailing = false;
   isUploadFailing = false;
   /** Operations on the backup directory that are past their deadline. */
@@ -17,6 +19,7 @@ export class BackupStatus {
   archive = {
     /** The first entry of the unbroken run of segments that is being continued; 0 for none. */
     chainStart: 0,
+    chainEnd: 0,
     gaps: 0,
     /** Whether the next segment fits only after another backup. */
     awaitsBackup: false,

@@ -64,8 +64,6 @@ export class Backups {
   #dueSinceMs: number | undefined;
   #pauseMs = 0;
   #retryAtMs = 0;
-  /** The highest Raft index of the backups that are, or were, in the directory. */
-  #savedIndex = 0;
   #newChainAtMs = 0;
   /** The time of the cluster's latest backup when `isAmbiguous` was last called. */
   #ambiguityAtMs = 0;
@@ -149,13 +147,13 @@ export class Backups {
 
   /** False if nothing may be saved now. */
   async #readDirectory(isAlone: boolean): Promise<boolean> {
-    const { directory, isCurrent, clock } = this.#options;
+    const { directory, isCurrent, status, clock } = this.#options;
     const timeline = this.#options.timeline.checked;
     if (timeline === undefined) return false;
     const files = await directory.scan(clock.unixMs(), isAlone);
     if (!(await isCurrent()) || !(await this.#makeSpace())) return false;
     if (timeline !== this.#timeline) {
-      [this.#ages, this.#savedIndex, this.#newChainAtMs] = [this.#newAges(), 0, 0];
+      [this.#ages, status.backupIndex, this.#newChainAtMs] = [this.#newAges(), 0, 0];
       this.#isOvertaken = true;
     }
     const newest = files.find(({ record }) => record !== undefined)?.record;
@@ -163,7 +161,7 @@ export class Backups {
     const own = ownBackups(files, timeline);
     const uploadable = own.findLast(({ name }) => mayUpload(this.#options, name));
     this.#lacksEncrypted = uploadable !== own.at(-1);
-    this.#savedIndex = Math.max(this.#savedIndex, uploadable?.record.index ?? 0);
+    status.backupIndex = Math.max(status.backupIndex, uploadable?.record.index ?? 0);
     this.#ages.own.observe(own.map(({ unixMs }) => unixMs));
     this.#timeline = timeline;
     return true;
@@ -174,7 +172,7 @@ export class Backups {
     const { status, clock } = this.#options;
     const { chainStart, awaitsBackup } = status.archive;
     const isNeeded =
-      this.#savedIndex + 1 < chainStart ||
+      status.backupIndex + 1 < chainStart ||
       awaitsBackup ||
       this.#isOvertaken ||
       this.#lacksEncrypted;
@@ -222,9 +220,9 @@ export class Backups {
     status.isSaveFailing = false;
     this.#ages.own.saved(startedMs, startedAtMs);
     this.#publishTimes();
-    if (this.#needsNewChain && this.#savedIndex > 0)
+    if (this.#needsNewChain && status.backupIndex > 0)
       this.#newChainAtMs = clock.monotonicMs() + intervalMs * NEW_CHAIN_PAUSE_SHARE;
-    this.#savedIndex = source.snapshot.metadata.index;
+    status.backupIndex = source.snapshot.metadata.index;
     this.#isOvertaken = false;
     this.#lacksEncrypted = false;
     this.#dueSinceMs = undefined;

@@ -47,6 +47,8 @@ export interface MemberTimelineOptions {
   readonly continuesBucket: Continues | undefined;
   readonly firstRequestTag: () => Promise<number | undefined>;
   readonly position: () => Position;
+  /** An observer of etcd starts a timeline with it: nothing shows whether etcd was restored since earlier backups. */
+  readonly ownTag?: number | undefined;
   /** Called when `checked` has changed. */
   readonly changed: () => void;
   readonly clock: Clock;
@@ -129,7 +131,7 @@ export class MemberTimeline {
   }
 
   async #firstTimeline(): Promise<TimelineId | undefined> {
-    const { file, firstRequestTag, ofDirectory, clock } = this.#options;
+    const { file, firstRequestTag, ofDirectory, ownTag, clock } = this.#options;
     const tag = file.beginning === "joined" ? undefined : await firstRequestTag();
     const generation = EMPTY_GENERATION + Number(file.beginning === "restored");
     if (tag !== undefined) return timelineId(file.clusterId, generation, tag);
@@ -137,7 +139,8 @@ export class MemberTimeline {
     if (clock.monotonicMs() - this.#unknownSinceMs < PEERS_MS_MAX) return undefined;
     // The peers are etcd or an earlier release, save no backups, or have lost their disks too.
     const earlier = (await ofDirectory()).filter((each) => clusterOf(each) === file.clusterId);
-    return highestTimeline(earlier) ?? file.clusterId.toString(16);
+    const last = highestTimeline(earlier) ?? file.clusterId.toString(16);
+    return ownTag === undefined ? last : nextTimeline(last, ownTag);
   }
 
   /** Goes on to the next timeline until the log continues its files. False without a quorum. */

@@ -86,7 +86,7 @@ function exists(disk: Disk, path: string): boolean {
 /** Refuses files of another kind of member; changes nothing. */
 export function checkKind(disk: Disk, paths: DataPaths, logger: Logger): void {
   if (!exists(disk, paths.data)) return;
-  const known = new Set(["member", "proxy", "fixtures"]);
+  const known = new Set(["member", "proxy", "fixtures", "backups"]);
   const names = listDirectory(disk, paths.data);
   const unknown = names.filter((name) => !known.has(name));
   if (unknown.length > 0) {

@@ -34,6 +34,8 @@ function receivedName(index: number): string {
 export interface ArrivingState {
   readonly isPageSnapshot: boolean;
   readonly bytes: AsyncIterable<Uint8Array>;
+  /** Keeps a frozen disk from blocking the timeout of the connection. etcd as the sender has none. */
+  readonly writesAsync?: boolean;
 }
 
 /**
@@ -61,7 +63,7 @@ export async function receiveStore(
     if (state.isPageSnapshot)
       bytes = await takePageSnapshot(disk, directory, state.bytes, snapshot.metadata.index);
     else {
-      bytes = await writeAll(disk, path, state.bytes);
+      bytes = await writeAll(disk, path, state);
       snapshot = await importInWorker({ database: path, directory, sent });
     }
     await new Snapshotter(disk, paths.snap).save(snapshot);
@@ -92,11 +94,13 @@ async function removeStore(disk: Disk, directory: string): Promise<void> {
 async function writeAll(
   disk: Disk,
   path: string,
-  database: AsyncIterable<Uint8Array>,
+  { bytes: database, writesAsync }: ArrivingState,
 ): Promise<number> {
   const file = disk.open(path, "create", FILE_MODE);
   try {
-    return await writeArriving(file, database, (bytes, position) => file.write(bytes, position));
+    return await writeArriving(file, database, (bytes, position) =>
+      writesAsync ? file.writeAsync(bytes, position) : file.write(bytes, position),
+    );
   } finally {
     file.close();
   }

@@ -9,13 +9,13 @@ import { type DiskFile, UNSYNCED_BYTES_MAX } from "../../base/contracts/disk.ts"
 export async function writeArriving(
   file: Pick<DiskFile, "datasync">,
   arriving: AsyncIterable<Uint8Array>,
-  write: (bytes: Uint8Array, position: number) => void,
+  write: (bytes: Uint8Array, position: number) => void | Promise<void>,
 ): Promise<number> {
   let size = 0;
   let syncedSize = 0;
   let synced: Promise<void> | undefined;
   for await (const bytes of arriving) {
-    write(bytes, size);
+    await write(bytes, size);
     size += bytes.length;
     if (size - syncedSize < UNSYNCED_BYTES_MAX) continue;
     // No more than this is written ahead of the disk.

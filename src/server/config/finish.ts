@@ -138,7 +138,7 @@ export function finishConfig(
 
 function readCorruptionChecks(settings: Settings, isGateOn: (gate: string) => boolean) {
   return {
-    initial: isGateOn(INITIAL_CORRUPT_CHECK),
+    initial: isGateOn(INITIAL_CORRUPT_CHECK) && !settings.bool("observer"),
     currentMs: settings.durationMs("corrupt-check-time"),
     comparesCompactions: isGateOn(COMPACT_HASH_CHECK),
     compactionsMs: settings.durationMs("compact-hash-check-time"),
@@ -161,7 +161,8 @@ function readClustering(settings: Settings) {
     followerCommit: settings.bool("follower-commit"),
     redirectsClients: settings.bool("redirect-clients"),
     forceNewCluster: settings.bool("force-new-cluster"),
-    rejoin: settings.bool("rejoin"),
+    isObserver: settings.bool("observer"),
+    rejoin: settings.bool("rejoin") && !settings.bool("observer"),
     bootstrapsDespiteBackups: settings.bool("bootstrap-despite-backups"),
   };
 }

@@ -20,6 +20,7 @@ export {
   compareUrls,
   type HostAddress,
   type InitialCluster,
+  isLoopback,
   isSecure,
   joinUrls,
   type MemberUrl,

@@ -13,7 +13,12 @@ import { backupProblem } from "./backup-config.ts";
 import { clusterVersionMaxProblem } from "./cluster-version-max.ts";
 import type { ConfigLine } from "./config-line.ts";
 import { checkDiscovery } from "./discovery-config.ts";
-import { LEASE_CHECKPOINT, LEASE_CHECKPOINT_PERSIST, switchedOn } from "./feature-gates.ts";
+import {
+  INITIAL_CORRUPT_CHECK,
+  LEASE_CHECKPOINT,
+  LEASE_CHECKPOINT_PERSIST,
+  switchedOn,
+} from "./feature-gates.ts";
 import { flagTable } from "./flag-table.ts";
 import { readLogRotation } from "./log-rotation.ts";
 import { memoryLimitProblem } from "./memory-limit.ts";
@@ -41,6 +46,7 @@ export function wordRefusal(word: string): string {
 
 /** Whether clients would get the default address although the member listens elsewhere. */
 export function lacksAdvertised(settings: Settings): boolean {
+  if (settings.bool("observer")) return false;
   return settings.isSet("listen-client-urls") && !settings.isSet("advertise-client-urls");
 }
 
@@ -133,6 +139,7 @@ export function* settingsProblems(
   yield* advertisedProblems(settings, advertiseClientUrls ?? []);
   yield* found(checkDiscovery(settings));
   yield* found(checkClusterState(settings));
+  if (settings.bool("observer")) yield* found(checkObserver(settings, warn));
   yield* found(clusterVersionMaxProblem(settings));
   yield* found(checkTimes(settings));
   if (advertiseClientUrls === undefined) yield ADVERTISE_CLIENT_URLS_MISSING;
@@ -164,6 +171,17 @@ export function* settingsProblems(
 
 function found(problem: string | undefined): readonly string[] {
   return problem === undefined ? [] : [problem];
+}
+
+/** A voter that gets `--observer` by mistake must still start, so its usual options only cause warnings. */
+function checkObserver(settings: Settings, warn: (message: string) => void): string | undefined {
+  if (settings.bool("rejoin")) warn("--rejoin is off with --observer, which changes no members");
+  if (settings.list("feature-gates").includes(switchedOn(INITIAL_CORRUPT_CHECK)))
+    warn(
+      `${INITIAL_CORRUPT_CHECK} is off with --observer: the voters would read their whole stores`,
+    );
+  if (!settings.bool("force-new-cluster")) return undefined;
+  return "--observer excludes --force-new-cluster: restore the cluster from the observer's backups instead";
 }
 
 function checkGates(gates: readonly string[]): string | undefined {

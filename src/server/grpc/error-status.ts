@@ -47,6 +47,7 @@ export const refusalStatus: Readonly<Record<Refusal, RpcError>> = {
   dropped: rpcErrors.leaderChanged,
   tooManyRequests: rpcErrors.requestTooManyRequests,
   tooLarge: rpcErrors.requestTooLarge,
+  observer: rpcErrors.notSupportedForLearner,
   // With this code, clients repeat a read at another member.
   unreadable: {
     code: GrpcCode.unavailable,

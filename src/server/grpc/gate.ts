@@ -2,6 +2,7 @@
 
 import {
   AuthService,
+  ClusterService,
   KVService,
   MaintenanceService,
   RangeRequest,
@@ -39,10 +40,21 @@ const NEEDS_3_5: ReadonlySet<string> = new Set(
   ].map(({ path }) => path),
 );
 
+/** What an observer serves in addition to a learner's methods. None of them makes it propose. */
+const FOR_OBSERVERS: ReadonlySet<string> = new Set(
+  [
+    AuthService.authenticate,
+    ClusterService.memberList,
+    MaintenanceService.defragment,
+    MaintenanceService.hashKV,
+  ].map(({ path }) => path),
+);
+
 export interface GateDependencies {
   readonly access: Access;
   readonly hasLeader: () => boolean;
   readonly isLearner: () => boolean;
+  readonly isObserver?: boolean;
   /** Whether a member may still run etcd 3.4. */
   readonly mayHave34Members: () => boolean;
   /** Called for each call, with the client's version. */
@@ -152,7 +164,9 @@ export class Gate {
     type: "unary" | "stream",
     servesLearner: () => boolean,
   ): RpcError | undefined {
-    if (this.#dependencies.isLearner() && !servesLearner()) return rpcErrors.notSupportedForLearner;
+    const { isObserver, isLearner } = this.#dependencies;
+    const isLimited = isObserver ? !FOR_OBSERVERS.has(call.path) : isLearner();
+    if (isLimited && !servesLearner()) return rpcErrors.notSupportedForLearner;
     if (NEEDS_3_5.has(call.path) && this.#dependencies.mayHave34Members())
       return rpcErrors.notCapable;
     const version = call.metadata.get("client-api-version");

@@ -63,6 +63,12 @@ export function bootstrapMode(
     return { kind: "join", joining };
   }
   const founding = async (): Promise<FoundingOptions> => {
+    if (config.isObserver) {
+      throw new BootstrapError(
+        "an observer cannot bootstrap a cluster: use etcdx observe, or add it with member add --learner " +
+          "and set --initial-cluster-state=existing",
+      );
+    }
     const found = await discovered(config, logger);
     const members = await foundingMembers(client, found, logger);
     return { members, name: config.name, token: found.initialClusterToken };
@@ -145,6 +151,11 @@ export async function joinedCluster(
     );
   }
   const own = await ownMember(config, configured, cluster, addressOf);
+  if (config.isObserver && own.name !== "") {
+    throw new BootstrapError(
+      `member ${hexId(own.id)} has run before, but its data is missing here: remove it with member remove, and add it again`,
+    );
+  }
   const problem = await joinProblem(
     client,
     cluster.members.filter(({ id }) => id !== own.id),

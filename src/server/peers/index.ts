@@ -30,7 +30,7 @@
  * Not here: what messages mean (`core/raft`), building a store from what arrives
  * (`server/bootstrap/received-store`, also used at a start), certificates (`server/tls`).
  */
-export { bootstrapMode, checkedInitialCluster } from "./bootstrap-mode.ts";
+export { bootstrapMode, checkedInitialCluster, joinProblem } from "./bootstrap-mode.ts";
 export { hexId } from "./headers.ts";
 export { LeaderClient } from "./leader-client.ts";
 export { PeerLinks } from "./peer-links.ts";
@@ -46,6 +46,7 @@ export {
   fetchLastBackup,
   fetchTimeline,
   fetchVersions,
+  LONG_TIMEOUT_MS,
   readsLinearizably,
 } from "./remote-cluster.ts";
 export { RenewalBatches } from "./renewal-batches.ts";

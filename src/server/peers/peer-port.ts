@@ -46,7 +46,7 @@ export interface PeerPortOptions {
   readonly loop: ReplicaLoop;
   readonly membership: ClusterMembership;
   readonly health: HealthSource;
-  readonly snapshots: SnapshotReceiver;
+  readonly snapshots: Pick<SnapshotReceiver, "receive">;
   readonly renewals: LeaseRenewals;
   readonly hashes: HashJobs;
   readonly changes: MemberChanges;
@@ -71,7 +71,8 @@ export class PeerPort {
     const receive = (message: Message): void => loop.step(message);
     const raft = new RaftRoutes({
       transport,
-      isRemoved: (id) => membership.isRemoved(id),
+      // A member exits when it is told so, and a rollback of the voters can undo a removal.
+      isRemoved: (id) => !config.isObserver && membership.isRemoved(id),
       receive,
       logger,
       requestBytesMax: config.maxRequestBytes,
@@ -94,6 +95,9 @@ export class PeerPort {
       ["/version", createVersionEndpoint(options.health)],
       ...leaseRoutes(options),
     ]);
+    // No member may rely on an observer's hashes, member list, backups or timeline.
+    for (const path of config.isObserver ? paths.keys() : [])
+      if (path.startsWith("/members")) paths.delete(path);
     this.#server = createPeerServer(paths, logger, config.raftWriteTimeoutMs);
   }
 

@@ -159,6 +159,11 @@ export class Transport {
     this.#peers.get(id)?.onPost(request, response);
   }
 
+  /** Whether the member has streams in both directions. */
+  isConnected(id: bigint): boolean {
+    return this.#peers.get(id)?.isConnected === true;
+  }
+
   /** The number of members with streams in both directions. */
   get connectedPeers(): number {
     return [...this.#peers.values()].filter(({ isConnected }) => isConnected).length;

@@ -163,7 +163,9 @@ export class Member {
     });
     this.#compaction = this.#paceBackgroundWork(commit, failed);
     const isCompacting = (): boolean => this.#compaction.isUnfinished;
-    this.quotaGate = new QuotaGate({ quota, alarm: this.noSpace, isCompacting, clock });
+    // An observer reports a shortage only in its own health.
+    const alarm = replica.observer ? { isActive: false, raise: () => {} } : this.noSpace;
+    this.quotaGate = new QuotaGate({ quota, alarm, isCompacting, clock });
     this.#snapshots = new SnapshotWork(
       {
         backend,

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ClusterState, MemberState } from "../../collector/index.ts";
+import { type ClusterState, isObserver, type MemberState } from "../../collector/index.ts";
 import { type Diagnosis, diagnose, type Finding } from "../../core/diagnosis/index.ts";
 import { type Row, row } from "../row.ts";
 import { wrapWords } from "../text.ts";
 
 /** The warnings and critical findings of `etcdx doctor`, the most urgent first. */
 export function problemsOf(state: ClusterState): Diagnosis["findings"] {
-  if (state.members.some(({ presence }) => presence === "unknown") && state.leader === undefined)
-    return [];
+  const isAsking = state.members.some((one) => one.presence === "unknown" && !isObserver(one));
+  if (isAsking && state.leader === undefined) return [];
   const { findings } = diagnose(state.facts(Date.now()));
   return findings.filter(({ severity }) => severity !== "info");
 }

@@ -88,7 +88,7 @@ function memoryText(owners: Metrics["memory"] = []): string | undefined {
 }
 
 function presenceText(
-  { presence, answerMs, problem, lostAtMs }: MemberState,
+  { presence, answerMs, problem, lostAtMs, urls }: MemberState,
   nowMs: number,
 ): string {
   switch (presence) {
@@ -97,7 +97,7 @@ function presenceText(
     case "unstarted":
       return "was added, and has not started yet";
     case "unknown":
-      return "connecting";
+      return urls.length === 0 ? "has no client URL" : "connecting";
     case "unreachable":
       return `unreachable from here (${problem}), but connected to the other members`;
     case "down":

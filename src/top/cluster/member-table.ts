@@ -3,6 +3,7 @@
 import {
   countedBytes,
   fileBytesOf,
+  isObserver,
   type MemberState,
   quotaOf,
   roleOf,
@@ -190,7 +191,8 @@ function absence(member: MemberState, nowMs: number): Span {
   const gap = " ".repeat(GAP);
   const { presence, problem } = member;
   if (presence === "unstarted") return { text: `${gap}was added, and has not started yet` };
-  if (presence === "unknown") return { text: `${gap}has not answered yet`, dimColor: true };
+  const unasked = isObserver(member) ? "observer, without a client URL" : "has not answered yet";
+  if (presence === "unknown") return { text: `${gap}${unasked}`, dimColor: true };
   if (presence === "unreachable") return { text: `${gap}not reachable from here: ${problem}` };
   if (member.status === undefined) return { text: `${gap}no answer: ${problem}`, color: "red" };
   const last = roleOf(member);

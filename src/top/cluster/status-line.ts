@@ -2,7 +2,13 @@
 
 import { majorityOf } from "../../base/majority.ts";
 import type { ClusterState } from "../../collector/index.ts";
-import { spareVoters, titleOf, votersOf } from "../../core/diagnosis/index.ts";
+import {
+  observes,
+  spareVoters,
+  titleOf,
+  votersOf,
+  withoutObservers,
+} from "../../core/diagnosis/index.ts";
 import { problemsOf } from "./member-advice.ts";
 
 export type Word = "WELL" | "DEGRADED" | "NO QUORUM" | "ASKING" | "UNKNOWN";
@@ -10,17 +16,14 @@ export type Word = "WELL" | "DEGRADED" | "NO QUORUM" | "ASKING" | "UNKNOWN";
 /** Words the findings as one line. Scripts match the text of `--once`, which is not `isLive`. */
 export function statusLine(state: ClusterState, isLive = false): { word: Word; text: string } {
   if (state.problem !== "") return { word: "UNKNOWN", text: state.problem };
-  const facts = state.facts(Date.now());
+  const facts = withoutObservers(state.facts(Date.now()));
   const total = facts.members.length;
   if (total === 0) return { word: "ASKING", text: "no member has answered yet" };
-  const [up = [], remote = [], fresh = [], asked = []] = [
-    "up",
-    "unreachable",
-    "unstarted",
-    "unknown",
-  ].map((wanted) => facts.members.filter(({ state }) => state === wanted).map(({ name }) => name));
+  const [up = [], remote = [], fresh = []] = ["up", "unreachable", "unstarted"].map((wanted) =>
+    facts.members.filter(({ state }) => state === wanted).map(({ name }) => name),
+  );
   const present = up.length + remote.length;
-  if (asked.length > 0)
+  if (facts.members.some((member) => member.state === "unknown" && !observes(member, facts)))
     return { word: "ASKING", text: `${present} of ${total} members have answered` };
   const count = isLive
     ? `${present}/${total} up${remote.length ? ` (${remote.length} unreachable from here)` : ""}`

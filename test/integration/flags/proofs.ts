@@ -99,6 +99,7 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "strict-reconfig-check": [`${ownFlags}/clustering.test.ts`, "--strict-reconfig-check"],
   "add-as-learner": [`${ownFlags}/clustering.test.ts`, "--add-as-learner"],
   "max-cluster-version": ["test/interop/migration-3.5.test.ts", "--max-cluster-version"],
+  observer: ["test/interop/observer/command.test.ts", "--observer"],
   rejoin: ["test/integration/e2e/rejoin.test.ts", "--rejoin"],
   "bootstrap-despite-backups": [
     "test/integration/e2e/recovery.test.ts",

@@ -444,6 +444,10 @@ class SimFile implements DiskFile {
     inode.truncate(size);
   }
 
+  async writeAsync(bytes: Uint8Array, position: number): Promise<void> {
+    this.write(bytes, position);
+  }
+
   fillZeros(position: number, length: number): Promise<void> {
     if (this.#isDead) return new Promise(() => {});
     const inode = this.#use(true);

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What `observe` asks of the cluster's client port.
+
+import {
+  type Member as ApiMember,
+  ClusterService,
+  MaintenanceService,
+  type StatusResponse,
+} from "../../api/gen/etcdserverpb.ts";
+import { withoutCredentials } from "../../base/bucket-url.ts";
+import type { Call } from "../../cli/command.ts";
+import { commandDeadline, durationMs, openSession } from "../../cli/connect.ts";
+import { failureAdvice } from "../../cli/failures/failure-text.ts";
+import { Client, httpGet } from "../../client/index.ts";
+import { parseMetrics } from "../../collector/index.ts";
+import type { Member } from "../../core/membership/index.ts";
+import type { Setup } from "./setup-file.ts";
+
+/** Options on which the members must agree. */
+const SHARED_OPTIONS = [
+  "heartbeat-interval",
+  "election-timeout",
+  "max-learners",
+  "max-request-bytes",
+  "quota-backend-bytes",
+];
+
+export interface Cluster {
+  readonly id: string;
+  readonly status: StatusResponse;
+  readonly members: readonly Member[];
+  readonly call: Client["call"];
+  /** The text of an HTTP path; empty if the endpoint does not serve it. */
+  page(path: string): Promise<string>;
+}
+
+export function memberOf({ ID, name, peerURLs, clientURLs, isLearner }: ApiMember): Member {
+  return { id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner };
+}
+
+/** Uses only the first voter that responds, so that checks and changes reach the same cluster. */
+export async function withCluster<T>(call: Call, work: (cluster: Cluster) => Promise<T>) {
+  const { onAttemptFailure: _, ...options } = (await openSession(call)).options;
+  const http = { tls: options.tls, timeoutMs: durationMs(call.values, "command-timeout") };
+  const failures: string[] = [];
+  for (const endpoint of options.endpoints) {
+    const client = new Client({ ...options, endpoints: [endpoint] });
+    const ask: Cluster["call"] = (method, request) =>
+      client.call(method, request, { deadlineMs: commandDeadline(call.values) });
+    const page: Cluster["page"] = async (path) =>
+      (await httpGet(endpoint, path, http).catch(() => undefined))?.text ?? "";
+    try {
+      const found = await survey(ask).catch((error: unknown) => {
+        failures.push(`${withoutCredentials(endpoint)}: ${failureAdvice(error)}`);
+      });
+      if (found) return await work({ ...found, call: ask, page });
+    } finally {
+      client.close();
+    }
+  }
+  const text = "no voter responds: check --endpoints, the certificates, the user and the quorum";
+  throw new Error([text, ...failures].join("\n  "));
+}
+
+async function survey(call: Cluster["call"]) {
+  const status = await call(MaintenanceService.status, {});
+  if (status.isLearner) throw new Error("it is a learner");
+  const { header, members } = await call(ClusterService.memberList, { linearizable: true });
+  if (!header?.clusterId) throw new Error("it is a gRPC proxy, which hides the members");
+  return { id: header.clusterId.toString(16), status, members: members.map(memberOf) };
+}
+
+/** What the voter's command line and metrics show. A configuration file or a variable of etcd is not visible. */
+export async function sharedSettings({ page }: Cluster): Promise<Setup["settings"]> {
+  const [variables, metricsText] = await Promise.all([page("/debug/vars"), page("/metrics")]);
+  const { settings, quotaBytes } = parseMetrics(metricsText);
+  const words = /"cmdline": ?\[.*\]/.exec(variables)?.[0] ?? "";
+  const flags = words.matchAll(/"--?(?:experimental-)?([\w-]+)(?:=|", ?")(-?\d+)(?=")/g);
+  const known = [
+    ...Array.from(flags, ([, name = "", value = ""]) => ({ name, value })),
+    ...settings,
+    { name: "quota-backend-bytes", value: String(quotaBytes) },
+  ].filter(({ value }) => /^-?\d+$/.test(value));
+  return SHARED_OPTIONS.flatMap((option) => known.findLast(({ name }) => name === option) ?? []);
+}
