@@ -29,7 +29,7 @@ groups:
           summary: "{{ $labels.job }} has members that are not scraped"
           runbook_url: docs/alerts.md#etcdmembermissing
       - alert: EtcdNoLeader
-        expr: etcd_server_has_leader{job=~".*etcd.*"} == 0 and on (job) etcd_server_has_leader == 1
+        expr: etcd_server_has_leader{job=~".*etcd.*"} == 0 and on (job) etcd_server_has_leader == 1 unless etcdx_observer_lag_seconds
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -203,3 +203,32 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write its audit log"
           runbook_url: docs/alerts.md#etcdauditlogfailing
+      - alert: EtcdObserverBehind
+        expr: etcdx_observer_lag_seconds > 30 or time() - etcdx_observer_restorable_seconds > 600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The backups of the observer {{ $labels.instance }} lack the recent writes"
+          runbook_url: docs/alerts.md#etcdobserverbehind
+      - alert: EtcdObserverProblem
+        expr: etcdx_observer_problem == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The observer {{ $labels.instance }} reports the problem {{ $labels.kind }}"
+          runbook_url: docs/alerts.md#etcdobserverproblem
+      - alert: EtcdObserverVotersDiffer
+        expr: etcdx_observer_odd_voter == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.member }} has other data than the other voters of {{ $labels.job }}"
+          runbook_url: docs/alerts.md#etcdobservervotersdiffer
+      - alert: EtcdObserverNotComparing
+        expr: >-
+          increase(etcdx_observer_comparisons_total{result="not_made"}[90m]) > 0
+          unless ignoring (result) increase(etcdx_observer_comparisons_total{result!="not_made"}[90m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The observer {{ $labels.instance }} cannot compare its data with the voters'"
+          runbook_url: docs/alerts.md#etcdobservernotcomparing
