@@ -5,9 +5,9 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { removedFlags } from "../../src/server/config/removed-flags.ts";
-import { configOf } from "../integration/docs/example-cluster.ts";
-import { LONG_TIMEOUTS, Runbook, SCRIPT_MS_MAX } from "../integration/docs/runbook.ts";
+import { type Runbook, SCRIPT_MS_MAX } from "../integration/docs/runbook.ts";
 import { olderCommands } from "../support/harness/server-command.ts";
+import { etcdRunbook } from "./etcd-runbook.ts";
 
 const options = { timeout: SCRIPT_MS_MAX + 10_000 };
 const etcd = olderCommands().find(({ name }) => name === "etcd 3.5")?.words[0];
@@ -17,9 +17,8 @@ experimental-initial-corrupt-check: true
 experimental-watch-progress-notify-interval: 5000000000
 `;
 
-/** Shell functions; `expect_state VERSION VALUE` checks every member, as a user with a password. */
+/** `expect_state VERSION VALUE` checks every member, as a user with a password. */
 const CHECKS = `
-version() { curl -s --cacert ca.pem --cert root.pem --key root.key https://10.0.0.$1:2379/version; }
 expect_state() {
   for i in 1 2 3; do
     version $i | grep "\\"etcdcluster\\":\\"$1"
@@ -32,28 +31,8 @@ expect_state() {
 }`;
 
 async function etcdCluster(): Promise<Runbook> {
-  const book = await Runbook.create();
-  book.follow("tls.md", "Create certificates");
-  for (const machine of MACHINES) {
-    const config = configOf(machine).replace(/^rejoin.*/ms, OLD_OPTIONS);
-    book.write(machine, "/etc/etcd.yml", config.replace("etcdx/data", "etcd"));
-    const unit = `ExecStart=${etcd} --config-file=/etc/etcd.yml\n`;
-    book.write(machine, "/etc/systemd/system/etcd.service", unit);
-    book.add(
-      "mkdir /etc/etcdx; cp *.pem *.key /etc/etcdx; systemctl start --no-block etcd",
-      machine,
-    );
-  }
-  book.add(`${CHECKS}
-    export ETCDCTL_ENDPOINTS=https://10.0.0.1:2379 VERSION=3.5
-    ${LONG_TIMEOUTS}
-    export ETCDCTL_CACERT=ca.pem ETCDCTL_CERT=root.pem ETCDCTL_KEY=root.key
-    for i in 1 2 3; do until version $i | grep '"etcdcluster":"3.5'; do sleep 0.2; done; done
-    until etcdx ctl endpoint health --cluster; do sleep 1; done
-    etcdx ctl user add root:secret; etcdx ctl user add app:secret; etcdx ctl role add app
-    etcdx ctl role grant-permission app readwrite /app/ --prefix; etcdx ctl user grant-role app app
-    etcdx ctl auth enable
-    LEASE=$(etcdx ctl lease grant 3600 | cut -d' ' -f2); etcdx ctl put /app/leased 1 --lease=$LEASE`);
+  const book = await etcdRunbook(etcd ?? "", "3.5", OLD_OPTIONS);
+  book.add(CHECKS);
   return book;
 }
 

@@ -8,7 +8,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { ETCD_VERSION } from "../../src/api/versions.ts";
 import { orLeftOut } from "../support/harness/left-out.ts";
-import { metricsText } from "../support/harness/metrics.ts";
+import { metricsText, readMetric } from "../support/harness/metrics.ts";
 import { isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
 import { createLayer, importImage, KUBEADM_TAG, REGISTRY } from "./node/images.ts";
 import { ROOT, shell } from "./node/programs.ts";
@@ -23,8 +23,36 @@ const canRun =
   orLeftOut(isOnNode, NO_NODE) &&
   orLeftOut(existsSync(ETCD), "etcd is missing: npm run interop:build");
 
+const OBSERVER_STEPS = procedure("With kubeadm", "observer.md");
+
+function observerIsCurrent(): Promise<void> {
+  const restorable = () => readMetric("127.0.0.1:2391", "etcdx_observer_restorable_seconds");
+  return expect.poll(restorable).toBeGreaterThan(Date.now() / 1000);
+}
+
+/** Starts the observer, and brings a deleted object back from its archive. */
+async function observe(node: Namespace): Promise<void> {
+  const start = OBSERVER_STEPS[0]?.replace("/opt/etcdx", ROOT);
+  await node.run(`mkdir /var/lib/etcdx-observer\n${start}`, { IMAGE: "etcdx" });
+  await observerIsCurrent();
+  const create = (name: string) =>
+    `kubectl create configmap ${name} -o jsonpath={.metadata.resourceVersion}`;
+  const revision = await node.run(create("undone"));
+  const ctl = "kubectl -n kube-system exec etcdx-observer-$(hostname) -- etcdx ctl";
+  await node.run(`kubectl delete configmap undone; ${ctl} compaction $(${create("later")})`);
+  await observerIsCurrent();
+  const prefix = `/registry/configmaps/${node.name}/undone`;
+  await node.run(
+    `${ctl} undo --prefix ${prefix} --to ${revision} --from /var/lib/etcdx-observer/backups --yes`,
+  );
+  expect(await node.run("kubectl get configmap undone -o name")).toBe("configmap/undone");
+  const compared = () =>
+    readMetric("127.0.0.1:2391", "etcdx_observer_comparisons_total", { result: "equal" });
+  await expect.poll(compared).toBeGreaterThan(0);
+}
+
 test.runIf(canRun)(
-  "a control plane goes back to etcd, switches to etcdx, and is upgraded",
+  "a control plane goes back to etcd, gets an observer, switches to etcdx, and is upgraded",
   async () => {
     await createLayer("etcd", `mkdir -p usr/local/bin && cp '${ETCD}' usr/local/bin/`);
     await importImage([`localhost/etcd:${UPSTREAM.TAG}`], ["base", "etcd"]);
@@ -54,6 +82,7 @@ test.runIf(canRun)(
     const back = `${configure}${steps("Go back to etcd").join()}${verify}`;
     await node.run(back, { ...UPSTREAM, VERSION: "3.7" });
     expect(await isEtcdx()).toBe(false);
+    await observe(node);
 
     await node.run(`${etcdx}${configure}${changeManifest}${verify}`);
     expect(await isEtcdx()).toBe(true);
@@ -77,6 +106,8 @@ test.runIf(canRun)(
     expect(await node.run("cat /etc/kubernetes/manifests/etcd.yaml")).toContain(
       "ETCD_SPACE_MONITOR",
     );
+    await observerIsCurrent();
+    expect(await node.run(OBSERVER_STEPS[1])).toContain("Removed the observer");
 
     isWriting = false;
     await writing;

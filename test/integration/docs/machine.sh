@@ -34,6 +34,7 @@ systemctl() {
   (
     set -a
     [ ! -e "$ROOT/etc/etcdx/environment" ] || . "$ROOT/etc/etcdx/environment"
+    [[ $unit != *observer* ]] || { . "$ROOT/etc/etcdx/observer.env" && command=${command/'${PEER_URL}'/$PEER_URL}; }
     flock 9 && { $command >>"$ROOT/log" 2>&1 & echo $! >"$ROOT/pid"; }
   ) 9>"$ROOT/running"
   [[ $* != *--no-block* ]] || return 0

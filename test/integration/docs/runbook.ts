@@ -104,7 +104,7 @@ export class Runbook {
     return text
       .replace(/:23(79|80|81)\b/g, (_, end) => `:${this.#ports[Number(end) - 79]}`)
       .replaceAll("10.0.0.", this.#network)
-      .replace(/\/(?:etc|var\/lib)\/|\/opt\/etcdx\//g, (path) =>
+      .replace(/\/(?:etc|var\/lib)\/|(?<!:)\/var\/tmp\/|\/opt\/etcdx\//g, (path) =>
         path === "/opt/etcdx/" ? `${root}/` : base + path,
       );
   }

@@ -81,7 +81,8 @@ async function allFeatures(): Promise<(at: number) => string[]> {
 }
 
 test("each alert has an incident", () => {
-  const names = rules.map(({ alert }) => alert);
+  // test/interop/observer/alerts.test.ts has those of an observer.
+  const names = rules.map(({ alert }) => alert).filter((name) => !name.startsWith("EtcdObserver"));
   expect(new Set(incidents.flatMap(({ alerts = [] }) => alerts))).toEqual(new Set(names));
 });
 

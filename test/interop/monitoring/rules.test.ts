@@ -133,6 +133,30 @@ const cases: readonly [name: string, change: Series, ...alerts: string[]][] = [
   ["bucket that is behind", { etcdx_bucket_lag_seconds: 81 }, "EtcdBucketBehind"],
   ["failing audit log", { etcdx_audit_failing: 1 }, "EtcdAuditLogFailing"],
   ["audit drops", { etcdx_audit_dropped_records_total: "0x25 9x4" }, "EtcdAuditLogFailing"],
+  [
+    "observer without a leader",
+    { etcdx_observer_lag_seconds: 31, etcd_server_has_leader: [0, 1, 1] },
+    "EtcdObserverBehind",
+  ],
+  [
+    "observer that is up to date",
+    { etcdx_observer_lag_seconds: 30, etcdx_observer_restorable_seconds: NOW - 600 },
+  ],
+  ["observer without a backup", { etcdx_observer_restorable_seconds: 0 }, "EtcdObserverBehind"],
+  ["promoted observer", { 'etcdx_observer_problem kind="voter"': 1 }, "EtcdObserverProblem"],
+  ["odd voter", { 'etcdx_observer_odd_voter member="b"': 1 }, "EtcdObserverVotersDiffer"],
+  [
+    "no comparisons",
+    { 'etcdx_observer_comparisons_total result="not_made"': "0+1x30" },
+    "EtcdObserverNotComparing",
+  ],
+  [
+    "some comparisons",
+    {
+      'etcdx_observer_comparisons_total result="not_made"': "0+1x30",
+      'etcdx_observer_comparisons_total result="equal"': "0x20 1x9",
+    },
+  ],
   ["audit rejects", { etcdx_audit_rejected_requests_total: "0x25 9x4" }, "EtcdAuditLogFailing"],
 ];
 
