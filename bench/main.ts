@@ -11,6 +11,7 @@ import { compareFaults, listFaults } from "./faults/main.ts";
 import { comparePairs, listPairs } from "./faults/pairs/main.ts";
 import { headline } from "./headline.ts";
 import { largeSeconds, listLarge, runLarge } from "./large/main.ts";
+import { listObserver, observerSeconds, runObserver } from "./observer.ts";
 import { type Options, readOptions, USAGE } from "./options.ts";
 import { MACHINE, readPage, replacePart, SMOKE_NOTICE, updatePage } from "./pages.ts";
 import { listPauses, pausesSeconds, runPauses } from "./pauses.ts";
@@ -43,6 +44,7 @@ const PARTS: Record<Options["parts"][number], Part> = {
   workloads: { list: listWorkloadRows, run: runWorkloads, seconds: workloadSeconds },
   scenarios: { list: listScenarios, run: runScenarios, seconds: scenarioSeconds },
   distant: { list: listDistant, run: runDistant, seconds: distantSeconds },
+  observer: { list: listObserver, run: runObserver, seconds: (_, it) => observerSeconds(it) },
   builds: { list: listBuilds, run: runBuilds, seconds: (_, it) => buildsSeconds(it) },
   large: { list: listLarge, run: runLarge, seconds: (_, it) => largeSeconds(it) },
   faults: { list: listFaults, run: compareFaults },

@@ -16,6 +16,7 @@ Without PART, the first three run.
   curve          the steady state at several loads, and the highest load of each server
   pauses         the longest busy times of etcdx's main thread in the steady state, with their causes
   distant        one caller and the steady load, with a round trip of 1, 10 and 50 ms between members
+  observer       what an observer costs a cluster of etcd, beside a learner of etcd
   builds         a little of the first two, against itself and the builds of --against
   large          the whole life of a large store, from its load to its restore
   faults         what clients see under one fault at a time; needs root
@@ -56,6 +57,7 @@ const PARTS = [
   "workloads",
   "scenarios",
   "distant",
+  "observer",
   "builds",
   "large",
   "faults",
