@@ -31,9 +31,11 @@ export interface Cluster {
   readonly status: StatusResponse;
   readonly members: readonly Member[];
   readonly call: Client["call"];
-  /** The text of an HTTP path; empty if the endpoint does not serve it. */
-  page(path: string): Promise<string>;
+  readonly settings: Setup["settings"];
 }
+
+/** The text of an HTTP path; empty if the endpoint does not serve it. */
+type Page = (path: string) => Promise<string>;
 
 export function memberOf({ ID, name, peerURLs, clientURLs, isLearner }: ApiMember): Member {
   return { id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner };
@@ -48,13 +50,13 @@ export async function withCluster<T>(call: Call, work: (cluster: Cluster) => Pro
     const client = new Client({ ...options, endpoints: [endpoint] });
     const ask: Cluster["call"] = (method, request) =>
       client.call(method, request, { deadlineMs: commandDeadline(call.values) });
-    const page: Cluster["page"] = async (path) =>
+    const page: Page = async (path) =>
       (await httpGet(endpoint, path, http).catch(() => undefined))?.text ?? "";
     try {
       const found = await survey(ask).catch((error: unknown) => {
         failures.push(`${withoutCredentials(endpoint)}: ${failureAdvice(error)}`);
       });
-      if (found) return await work({ ...found, call: ask, page });
+      if (found) return await work({ ...found, call: ask, settings: await sharedSettings(page) });
     } finally {
       client.close();
     }
@@ -72,7 +74,7 @@ async function survey(call: Cluster["call"]) {
 }
 
 /** What the voter's command line and metrics show. A configuration file or a variable of etcd is not visible. */
-export async function sharedSettings({ page }: Cluster): Promise<Setup["settings"]> {
+async function sharedSettings(page: Page): Promise<Setup["settings"]> {
   const [variables, metricsText] = await Promise.all([page("/debug/vars"), page("/metrics")]);
   const { settings, quotaBytes } = parseMetrics(metricsText);
   const words = /"cmdline": ?\[.*\]/.exec(variables)?.[0] ?? "";

@@ -111,12 +111,11 @@ async function portProblems(config: ServerConfig): Promise<string[]> {
   return tried.flatMap((each) => ("reason" in each ? `${errorText(each.reason)}; ${remedy}` : []));
 }
 
-function* spaceProblems(
-  { status }: Cluster,
-  { dataDir, backups, quotaBackendBytes }: ServerConfig,
-) {
+function* spaceProblems({ status, settings }: Cluster, { dataDir, backups }: ServerConfig) {
   const { dbSize, dbSizeInUse } = status;
-  const quotaBytes = status.dbSizeQuota || quotaBackendBytes;
+  const quotaBytes =
+    status.dbSizeQuota ||
+    Number(settings.find(({ name }) => name === "quota-backend-bytes")?.value);
   if (quotaBytes > 0 && dbSizeInUse > QUOTA_SHARE_MAX * quotaBytes)
     yield `the cluster uses ${siBytes(dbSizeInUse)} of a quota of ${siBytes(quotaBytes)}, and the leader's file grows during the first copy: compact it, or raise the quota`;
   const [data, saved] = [nearestExisting(dataDir), nearestExisting(backups?.directory ?? dataDir)];

@@ -28,7 +28,7 @@ import {
 } from "../../server/config/index.ts";
 import { fetchCluster, LONG_TIMEOUT_MS } from "../../server/peers/index.ts";
 import { runServer, type StartServer, startServer } from "../server/run.ts";
-import { type Cluster, sharedSettings, withCluster } from "./cluster.ts";
+import { type Cluster, withCluster } from "./cluster.ts";
 import { addLearner, listedObserver } from "./membership.ts";
 import { awaitsStart, preflight } from "./preflight.ts";
 import { serverLine } from "./server-line.ts";
@@ -122,11 +122,11 @@ async function prepare(call: Call): Promise<readonly string[] | undefined> {
 }
 
 async function join(call: Call, cluster: Cluster, url: MemberUrl) {
-  const settings = await sharedSettings(cluster);
+  const { settings } = cluster;
   const { config } = serverLine(call, url, settings);
   const { problems, warnings } = await preflight(cluster, config, url);
   if (problems.length > 0) throw new Error(["no observer was added:", ...problems].join("\n- "));
-  print(call, planText(cluster, config, settings));
+  print(call, planText(cluster, config));
   for (const warning of warnings) print(call, `Warning: ${warning}`);
   if (call.values.bool("dry-run")) return undefined;
   const voterUrls = cluster.members.flatMap((member) => (member.isLearner ? [] : member.peerUrls));
@@ -138,11 +138,7 @@ async function join(call: Call, cluster: Cluster, url: MemberUrl) {
   return serverLine(call, url, settings, members).argv;
 }
 
-function planText(
-  { id, status, members }: Cluster,
-  config: ServerConfig,
-  settings: Setup["settings"],
-) {
+function planText({ id, status, members, settings }: Cluster, config: ServerConfig) {
   const { backups } = config;
   const names = members.flatMap(({ name, isLearner }) => (isLearner ? [] : name));
   const steps = [

@@ -15,7 +15,7 @@ import {
   type MemberUrl,
   type ServerConfig,
 } from "../../server/config/index.ts";
-import { serverFlags } from "./command.ts";
+import { serverFlags } from "./server-flags.ts";
 import type { Setup } from "./setup-file.ts";
 
 type Options = Readonly<Record<string, string>>;

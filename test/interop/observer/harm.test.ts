@@ -115,7 +115,7 @@ describe.each([...RELEASES, etcdxCommand()])("$name", (voter) => {
       const store = join(observed.dataDir, "member/snap/store.lmdb/data.mdb");
       writeFileSync(store, readFileSync(store).fill(0xff, 16_384));
       observed.begin("--", "--rejoin");
-      await expect.poll(() => observed.log, POLL).toMatch(/"level":"(error|fatal)".*corrupt/);
+      await observed.logged("the store is corrupt");
       await observed.stop("SIGKILL");
 
       rmSync(join(observed.dataDir, "member"), { recursive: true });
@@ -175,7 +175,8 @@ describe.each([...RELEASES, etcdxCommand()])("$name", (voter) => {
       await observed.cluster.ask(0, (client) => fill(client, 4000, 10_000));
       await expectUnharmed(observed, async (writes) => {
         await writes();
-        await disk.fill(70 * 2 ** 20);
+        // etcd's file arrives whole, and then its conversion fails. etcdx's snapshot needs no such file.
+        await disk.fill((voter.name === "etcdx" ? 30 : 70) * 2 ** 20);
         await observed.start();
         await observed.logged('"pause":"1m');
         const failures = await atLeader(observed, "failures");
@@ -231,7 +232,7 @@ describe.each([...RELEASES, etcdxCommand()])("$name", (voter) => {
       expect(timelines.size).toBe(2);
       const [old] = [...timelines].sort();
       const replay = `util snapshot restore --from ${observed.backups} --timeline ${old} --to latest --data-dir ${tempDir()}/d`;
-      expect((await runEtcdx(replay.split(" "))).stderr).toContain(`to revision ${revision},`);
+      expect((await runEtcdx(replay.split(" "))).stderr).toContain(`to revision ${revision} (`);
     },
   );
 });
