@@ -175,6 +175,7 @@ async function buildMain(): Promise<Metafile> {
       grpcLoader,
       elsewhere(/^\.\/commands\/server\/run\.ts$/, "./server.js"),
       elsewhere(/^\.\/commands\/server\/programs\.ts$/, "./server-programs.js"),
+      elsewhere(/^\.\/commands\/observe\/index\.ts$/, "./observe.js"),
       oclif,
       // Ink uses top-level await, which CommonJS does not support.
       elsewhere(/\/top\/run\.ts$/, "./top.js"),
@@ -222,6 +223,7 @@ const SERVER = { server: "src/commands/server/run.ts" };
 
 const OTHER_MODULES = {
   "server-programs": "src/commands/server/programs.ts",
+  observe: "src/commands/observe/index.ts",
   embed: "src/library/embed.ts",
   top: "src/top/run.ts",
   doctor: "src/doctor/index.ts",

@@ -49,11 +49,8 @@ async function runTopic(words: readonly string[]): Promise<number> {
       return runCtl(words, false);
     case "server":
       return runServer("etcdx", rest);
-    case "observe": {
-      const { observeProgram } = await import("./commands/observe/command.ts");
-      const surroundings = { environment: process.env, terminal: processTerminal() };
-      return runProgram(observeProgram, words, surroundings);
-    }
+    case "observe":
+      return (await import("./commands/observe/index.ts")).runObserveProgram(words);
     case "dev":
       return (await import("./commands/dev/run.ts")).runDev(rest);
     case "init":

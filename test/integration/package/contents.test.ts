@@ -65,9 +65,9 @@ test("the package holds what runs, its declarations, a manual whose links resolv
 
 test("the file that every command loads contains neither the server nor a cipher", () => {
   const { sources } = JSON.parse(readFileSync(join(root, "dist/main.cjs.map"), "utf8"));
-  expect(sources.filter((path: string) => /src\/server\/embed|age-encryption/.test(path))).toEqual(
-    [],
-  );
+  expect(
+    sources.filter((path: string) => /src\/server\/assembly|age-encryption/.test(path)),
+  ).toEqual([]);
 });
 
 test("what is bundled is not installed a second time", () => {
