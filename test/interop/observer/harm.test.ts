@@ -171,6 +171,7 @@ describe.each([...RELEASES, etcdxCommand()])("$name", (voter) => {
       const observed = await create(voter);
       observed.dataDir = join(disk.path, "observer");
       await observed.start();
+      await observed.restorable();
       await observed.stop();
       await observed.cluster.ask(0, (client) => fill(client, 4000, 10_000));
       await expectUnharmed(observed, async (writes) => {
