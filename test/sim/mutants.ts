@@ -5,9 +5,9 @@
 // npm run sim:mutants -- --seeds 200 --jobs 1
 //
 // Inserts one bug at a time into the engines and counts the seeds until a check detects it; 0 if the
-// story of `figure-eight.ts` does. A separate process changes the sources while it loads them, so
-// that the product needs no switches. Exits with 1 if a mutation was not detected, or does not match
-// the source any more.
+// story of `figure-eight.ts` or `late-revoke.ts` does. A separate process changes the sources while
+// it loads them, so that the product needs no switches. Exits with 1 if a mutation was not detected, or
+// does not match the source any more.
 
 import { spawn } from "node:child_process";
 import { registerHooks } from "node:module";
@@ -50,7 +50,10 @@ async function runChild(name: string): Promise<void> {
   });
   const load = (file: string) => import(pathToFileURL(join(import.meta.dirname, file)).href);
   const { figureEight } = await load("figure-eight.ts");
-  const told = await figureEight().catch((error: unknown) => error);
+  const { lateRevoke } = await load("late-revoke.ts");
+  const told = await figureEight()
+    .then(lateRevoke)
+    .catch((error: unknown) => error);
   if (told instanceof Error && "check" in told) {
     console.log(JSON.stringify({ seeds: 0, check: told.check, seed: 0 }));
     return;

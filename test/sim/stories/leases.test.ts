@@ -6,6 +6,7 @@ import { ClusterVersionSetRequest } from "../../../src/api/gen/membershippb.ts";
 import { EXPIRY_INTERVAL_MS } from "../../../src/core/lease/index.ts";
 import { EXPIRED_PER_INTERVAL_MAX } from "../../../src/core/lease/lessor.ts";
 import { REVOKES_IN_FLIGHT_MAX } from "../../../src/core/lease/revocations.ts";
+import { lateRevoke } from "../late-revoke.ts";
 import { story, valueAt } from "../story.ts";
 
 const TTL_SECONDS = 10;
@@ -74,6 +75,8 @@ test("thousands of leases that expire together leave puts being answered", () =>
     const intervals = count / EXPIRED_PER_INTERVAL_MAX - 1;
     expect(schedule.nowMs - startMs).toBeGreaterThanOrEqual(intervals * EXPIRY_INTERVAL_MS);
   }));
+
+test("a former leader does not forward the revoke of an expired lease", lateRevoke);
 
 test("a leader that was paused does not end a lease that another one has renewed", () =>
   story(3, async (cluster) => {
