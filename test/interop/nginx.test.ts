@@ -45,11 +45,11 @@ async function startNginx(cluster: TestCluster): Promise<string> {
   return `127.0.0.1:${port}`;
 }
 
-test.runIf(orLeftOut(hasNginx, "nginx is missing"))(
-  "behind nginx, streams and calls outlast the loss of the quorum",
-  async () => {
+test.runIf(orLeftOut(hasNginx, "nginx is missing")).each([0, 1])(
+  "behind nginx, streams and calls outlast the loss of the quorum, with %i client threads",
+  async (threads) => {
     const cluster = await TestCluster.start(Array(3).fill(etcdxCommand()), tempDir(), {
-      args: ["--redirect-clients", "--election-timeout=1000"],
+      args: ["--redirect-clients", "--election-timeout=1000", `--client-threads=${threads}`],
       isGated: true,
     });
     onTestFinished(() => cluster.dispose());

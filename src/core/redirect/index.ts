@@ -7,6 +7,7 @@
  * - `limits.ts`: the constants of all three.
  * - `redirected-clients.ts`: what the member learns during one fault.
  * - `redirected-connection.ts`, `sample.ts`: whether a connection has another member.
+ * - `stream-wait.ts`: the delays that let a stream leave this member after "no leader".
  *
  * Admitting a call is always safe: it then waits as without `--redirect-clients`.
  */

@@ -25,7 +25,7 @@ export const HOLD_TIMEOUTS = 3;
 /** Past this number or size of held writes, further ones are admitted. */
 export const HELD_MAX = 2000;
 export const HELD_BYTES_MAX = 16 * 1024 * 1024;
-/** At this number of connections, hosts or rejected calls, the member forgets them, and learns again. */
+/** At this number of connections, the member forgets them, and learns again. */
 export const REMEMBERED_MAX = 20_000;
 
 /** How etcd's Go client repeats a call, and when it opens its next keep-alive stream. */
@@ -40,8 +40,8 @@ export const LONG_SAMPLE = { returns: 3, ms: 1200 };
 export const SLOWED = { afterReturns: 2, byMs: 400 };
 /** A call that has not returned after this long is served elsewhere. Without a deadline, polling looks like returning. */
 export const RETURN_MS_MAX = { withDeadline: 1300, without: 600 };
-/** Deadlines are compared in such steps, since each attempt states its own, and travels for another time. */
-export const DEADLINE_STEP_MS = 50;
+/** Deadlines that differ by this much are equal, since each attempt states its own, and travels for another time. */
+export const DEADLINE_TOLERANCE_MS = 50;
 /** A call with less time left is admitted, since it could not return often enough. */
 export const TIME_LEFT_MS_MIN = { usually: 300, withOthers: 100 };
 /** After its sample has left, a connection counts as one with other members for this long. */
@@ -54,11 +54,16 @@ export const REOPEN_MS = 550;
 export const REOPEN_ROUNDS = 4;
 /** Up to this many rejections do not wait for a stream; see `StreamWait`. */
 export const UNDELAYED_CALLS_MAX = 2;
+/** Keep-alive streams that return wait for these times in turn. Under most even loads, one of them adds an odd number of calls. */
+export const KEEP_ALIVE_DELAYS_MS = [0, 250, 125, 60];
+/** For so many keep-alive streams that return, one call that cannot wait is admitted. */
+export const KEEP_ALIVES_PER_ADMISSION = 5;
 
 invariant(DOUBT_TIMEOUTS + REPORT_TIMEOUTS < ISOLATED_TIMEOUTS, "a report counts before silence");
 invariant(ISOLATED_TIMEOUTS < HOLD_TIMEOUTS, "an isolated member can reject its held writes");
 invariant(BACKOFF_MS < GO_CLIENT.backoffMs.min, "each backoff makes a return");
 invariant(GO_CLIENT.reopenMs < REOPEN_MS, "rejections wait until the next stream is open");
+invariant(KEEP_ALIVE_DELAYS_MS.length < KEEP_ALIVES_PER_ADMISSION, "all delays are tried first");
 invariant(
   SLOWED.afterReturns < LONG_SAMPLE.returns && LONG_SAMPLE.returns < RETURNS_MAX,
   "returns ascend",
@@ -71,8 +76,8 @@ invariant(
   RETURNS_MAX * GO_CLIENT.backoffMs.max < Math.min(TIME_LEFT_MS_MIN.usually, SLOWED.byMs),
   "a client with one endpoint is admitted before its deadline, and before slowed calls return",
 );
-invariant(DEADLINE_STEP_MS < (RETURNS_MAX / 2) * BACKOFF_MS, "new calls alone admit none");
+invariant(DEADLINE_TOLERANCE_MS < (RETURNS_MAX / 2) * BACKOFF_MS, "new calls alone admit none");
 invariant(
   5 * 2 * RETURNS_MAX < GO_CLIENT.attempts,
-  "one of five members admits a call whose deadline falls into two steps",
+  "one of five members admits a call within half of its attempts",
 );

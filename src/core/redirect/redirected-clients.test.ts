@@ -34,6 +34,11 @@ class GoClient {
     return this.#members[this.#next++ % this.#members.length];
   }
 
+  #peer() {
+    const port = this.#proxyPorts && this.#random.intBelow(this.#proxyPorts);
+    return { peerAddress: `host:${port}`, disablesPush: this.#proxyPorts > 0 };
+  }
+
   /** Starts equal calls at a fixed rate. */
   load(intervalMs: number, calls: number, timeoutMs = 5000): void {
     const round = (): void => {
@@ -47,10 +52,11 @@ class GoClient {
     this.seen.mostAttempts = Math.max(this.seen.mostAttempts, attempt);
     const member = this.#pick();
     // The deadline that the member computes includes the time on the way.
+    const travelMs = this.#proxyPorts && this.#random.intBelow(4);
     const call = {
       path: "put",
-      peerAddress: `host:${this.#proxyPorts && this.#random.intBelow(this.#proxyPorts)}`,
-      deadlineMs: deadlineMs + (this.#proxyPorts && this.#random.intBelow(4)),
+      ...this.#peer(),
+      deadlineMs: Number.isFinite(deadlineMs) ? deadlineMs + travelMs : undefined,
     };
     const delayMs = member?.decide(call, Uint8Array.of(1), this.#nowMs) ?? "admit";
     if (delayMs === "admit") return void this.seen[member ? "admitted" : "served"]++;
@@ -60,20 +66,18 @@ class GoClient {
   }
 
   endKeepAlive(member = this.#members[0]): void {
-    member?.onStreamEnded("host:0", this.#nowMs);
+    member?.onStreamEnded(this.#peer(), this.#nowMs);
     this.timers.after(501, () => {
       this.seen.streams++;
       const next = this.#pick();
-      if (next) this.endKeepAlive(next);
-      else this.seen.keepAlive = "served";
+      const delayMs = next?.takeKeepAliveDelayMs(this.#peer(), this.#nowMs);
+      if (delayMs === undefined) this.seen.keepAlive = "served";
+      else this.timers.after(delayMs, () => this.endKeepAlive(next));
     });
   }
 }
 
-/**
- * Even loads, under which the round robin falls into step with the rejections. With exactly two calls
- * between two keep-alive streams, none may reach the member, which then has no influence (ADR 75).
- */
+/** Even loads, under which the round robin falls into step with the rejections. */
 const LOADS = [
   [10, 1],
   [25, 1],
@@ -89,8 +93,9 @@ function simulate(
   faulty: number,
   timeoutMs?: number,
   proxyPorts = 0,
+  loads: readonly (readonly [intervalMs: number, calls: number])[] = LOADS,
 ): GoClient["seen"][] {
-  return LOADS.flatMap(([intervalMs, calls]) =>
+  return loads.flatMap(([intervalMs, calls]) =>
     Array.from({ length: proxyPorts ? 2 : 10 }, (_, seed) => {
       const client = new GoClient(seed, endpoints, faulty, proxyPorts);
       client.load(intervalMs, calls, timeoutMs);
@@ -102,11 +107,22 @@ function simulate(
 }
 
 test.each([3, 5])(
-  "with %i endpoints, all calls leave, and renewals continue within 2.5 s",
+  "with %i endpoints, all calls leave, and renewals continue within five streams",
   (size) => {
     for (const seen of simulate(size, 1)) {
       expect(seen).toMatchObject({ admitted: 0, keepAlive: "served" });
       expect(seen.streams).toBeLessThanOrEqual(5);
+    }
+  },
+);
+
+test.each([5000, 500, 350, Infinity].flatMap((ms) => [0, 8].map((ports) => [ms, ports] as const)))(
+  "beside calls of %d ms, with %i connections of a proxy, the keep-alive stream leaves",
+  (timeoutMs, ports) => {
+    // With two calls between two streams, no call reaches the faulty member.
+    for (const seen of simulate(3, 1, timeoutMs, ports, [...LOADS, [250, 1]])) {
+      expect(seen.keepAlive).toBe("served");
+      if (timeoutMs < Infinity) expect(seen.admitted).toBeLessThan(seen.served / 20);
     }
   },
 );
@@ -156,35 +172,34 @@ function connection() {
 test("a sample that returns without a backoff is not delayed for a stream", () => {
   const { clients, at } = connection();
   at(0, 5000);
-  clients.onStreamEnded("host:0", 0);
+  clients.onStreamEnded({ peerAddress: "host:0" }, 0);
   expect([at(1, 5000), at(1, 5000, 2)]).toEqual([0, 549]);
 });
 
-test("rejections wait for the stream of another connection only on a new one of the same host", () => {
+test.each([
+  [true, 500],
+  [false, 0],
+])("only a proxy's rejections wait for its other connections' streams: %s", (disablesPush, ms) => {
   const clients = new RedirectedClients();
-  clients.onStreamEnded("proxy:1", 0);
-  const delays = ["proxy:2", "proxy:3", "proxy:3", "other:2"].map((peerAddress, request) =>
-    clients.decide({ path: "put", peerAddress, deadlineMs: 5000 }, Uint8Array.of(request), 50),
-  );
-  expect(delays).toEqual([500, 500, 0, 0]);
+  clients.onStreamEnded({ peerAddress: "host:1", disablesPush }, 0);
+  const delays = ["host:2", "host:2", "other:2"].map((peerAddress, request) => {
+    const call = { path: "put", peerAddress, disablesPush, deadlineMs: 5000 };
+    return clients.decide(call, Uint8Array.of(request), 50);
+  });
+  expect(delays).toEqual([ms, ms, 0]);
 });
 
-test("behind a proxy, a retry does not wait for a stream again, but a later poll does", () => {
+test("ten clients of one host that each poll one key without a deadline are not admitted", () => {
   const clients = new RedirectedClients();
-  clients.onStreamEnded("proxy:1", 0);
-  const delays = [500, 575, 1500].map((nowMs) =>
-    clients.decide(
-      { path: "get", peerAddress: `proxy:${nowMs}`, deadlineMs: undefined },
-      Uint8Array.of(1),
-      nowMs,
-    ),
-  );
-  expect(delays).toEqual([50, 0, 150]);
+  for (let poll = 0; poll < 100; poll++) {
+    const call = { path: "get", peerAddress: `host:${poll % 10}`, deadlineMs: undefined };
+    expect(clients.decide(call, Uint8Array.of(1), 100 * poll)).toBe(0);
+  }
 });
 
 test("rejections wait for a stream in four rounds", () => {
   const { clients, at } = connection();
-  clients.onStreamEnded("host:0", 0);
+  clients.onStreamEnded({ peerAddress: "host:0" }, 0);
   const delays = [500, 1000, 2000, 2200].map((nowMs, request) => at(nowMs, 9000, request));
   expect(delays).toEqual([50, 100, 200, 0]);
 });
@@ -212,8 +227,8 @@ test.each([5000, undefined])(
   (deadlineMs) => {
     const { at } = connection();
     at(0, 5000, 2);
-    const verdicts = Array.from({ length: 9 }, (_, attempt) => at(25 * attempt, deadlineMs));
-    expect([verdicts.indexOf("admit"), at(200, 5000, 3)]).toEqual([8, 0]);
+    const verdicts = Array.from({ length: 70 }, (_, attempt) => at(25 * attempt, deadlineMs));
+    expect(verdicts).toContain("admit");
   },
 );
 

@@ -16,16 +16,14 @@ export class RedirectedConnection {
   #hasOthersUntilMs = 0;
   readonly streams = new StreamWait();
 
-  /** `keepsReturning`: the call has returned too often, on whichever connections. */
-  decide(attempt: Attempt, keepsReturning: boolean, streams = this.streams): Verdict {
+  decide(attempt: Attempt): Verdict {
     if (attempt.atMs < this.#admittedUntilMs) return "admit";
     if (timeLeftMs(attempt) < TIME_LEFT_MS_MIN.usually) return this.#decideLate(attempt);
     this.#expireSample(attempt.atMs);
     if (this.#sample?.follow(attempt)) return this.#decideReturned(this.#sample, attempt);
-    if (keepsReturning) return "admit";
-    const delayMs = this.#takeDelayMs(attempt, streams);
-    this.#sample ??= new Sample(attempt, delayMs);
-    return delayMs;
+    const verdict = this.#decideDelay(attempt);
+    if (verdict !== "admit") this.#sample ??= new Sample(attempt, verdict);
+    return verdict;
   }
 
   #decideLate(attempt: Attempt): Verdict {
@@ -48,13 +46,15 @@ export class RedirectedConnection {
     return "admit";
   }
 
-  #takeDelayMs(attempt: Attempt, streams: StreamWait): number {
+  #decideDelay(attempt: Attempt): Verdict {
     const untilMs = Math.max(
-      streams.untilMs(attempt.atMs),
+      this.streams.untilMs(attempt.atMs),
       this.#sample?.slowsUntilMs(attempt) ?? 0,
     );
     const delayMs = untilMs - attempt.atMs;
-    if (delayMs <= 0 || delayMs > timeLeftMs(attempt) - TIME_LEFT_MS_MIN.usually) return 0;
-    return streams.takeExemption() ? 0 : delayMs;
+    if (delayMs <= 0) return 0;
+    if (delayMs > timeLeftMs(attempt) - TIME_LEFT_MS_MIN.usually)
+      return this.streams.takeAdmission() ? "admit" : 0;
+    return this.streams.takeExemption() ? 0 : delayMs;
   }
 }

@@ -10,7 +10,7 @@
 
 import {
   BACKOFF_MS,
-  DEADLINE_STEP_MS,
+  DEADLINE_TOLERANCE_MS,
   LONG_SAMPLE,
   RETURN_MS_MAX,
   RETURNS_MAX,
@@ -30,7 +30,7 @@ const leftMsOf = ({ deadlineMs = 0, atMs }: Attempt): number => deadlineMs - atM
 
 const looksEqual = (one: Attempt, other: Attempt): boolean =>
   one.key === other.key &&
-  Math.abs((one.deadlineMs ?? 0) - (other.deadlineMs ?? 0)) <= DEADLINE_STEP_MS;
+  Math.abs((one.deadlineMs ?? 0) - (other.deadlineMs ?? 0)) <= DEADLINE_TOLERANCE_MS;
 
 /** A rejected call, and how often it has returned. */
 export class Sample {
@@ -40,7 +40,7 @@ export class Sample {
   #last: Attempt;
   #returns = 0;
 
-  constructor(first: Attempt, delayMs = 0) {
+  constructor(first: Attempt, delayMs: number) {
     this.#delayMs = delayMs;
     this.#first = first;
     this.#last = first;

@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { REOPEN_MS, REOPEN_ROUNDS, UNDELAYED_CALLS_MAX } from "./limits.ts";
+import {
+  KEEP_ALIVE_DELAYS_MS,
+  KEEP_ALIVES_PER_ADMISSION,
+  REOPEN_MS,
+  REOPEN_ROUNDS,
+  UNDELAYED_CALLS_MAX,
+} from "./limits.ts";
 
 /**
  * A rejection makes a round robin skip this member, so under an even load it always rests just before
@@ -11,6 +17,8 @@ export class StreamWait {
   #ended = 0;
   #endedMs = -Infinity;
   #undelayedCalls = 0;
+  #keepAlives = 0;
+  #admitsCall = false;
 
   onStreamEnded(nowMs: number): void {
     this.#endedMs = nowMs;
@@ -26,5 +34,23 @@ export class StreamWait {
   /** Whether the next rejection is one of those that do not wait. */
   takeExemption(): boolean {
     return this.#undelayedCalls-- > 0;
+  }
+
+  /**
+   * How long a new keep-alive stream waits for its handler. Not all calls can wait, and the client opens
+   * the stream at a fixed interval, so the same number of calls could bring it here every time.
+   */
+  takeKeepAliveDelayMs(nowMs: number): number {
+    if (this.untilMs(nowMs) === 0) return 0;
+    const index = this.#keepAlives++ % KEEP_ALIVE_DELAYS_MS.length;
+    this.#admitsCall ||= this.#keepAlives % KEEP_ALIVES_PER_ADMISSION === 0;
+    return KEEP_ALIVE_DELAYS_MS[index] ?? 0;
+  }
+
+  /** Whether to admit a call that cannot wait. Nothing else shifts the round robin if such calls come in pairs. */
+  takeAdmission(): boolean {
+    const admitsCall = this.#admitsCall;
+    this.#admitsCall = false;
+    return admitsCall;
   }
 }

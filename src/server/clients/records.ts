@@ -72,6 +72,7 @@ export function callerOf(both: number): number {
 export interface CallerText {
   readonly peerAddress: string;
   readonly localAddress?: string | undefined;
+  readonly disablesPush?: boolean | undefined;
   readonly certificateName?: string | undefined;
   readonly fields: readonly (readonly [name: string, value: string])[];
 }

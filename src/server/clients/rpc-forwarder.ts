@@ -144,9 +144,9 @@ export class RpcForwarder {
     this.#nextCaller = (number + 1) % CALLERS_MAX;
     this.#callers[number] = metadata;
     this.#numbers.set(metadata, number);
-    const { peerAddress, localAddress, certificateName } = call;
+    const { peerAddress, localAddress, disablesPush, certificateName } = call;
     const fields = [...metadata.all()];
-    const text: CallerText = { peerAddress, localAddress, certificateName, fields };
+    const text: CallerText = { peerAddress, localAddress, disablesPush, certificateName, fields };
     this.#requests.write(ToMember.caller, 0, number, 0, Buffer.from(JSON.stringify(text)));
     return number;
   }

@@ -142,10 +142,9 @@ export class WorkerRpcDispatcher {
 }
 
 function callerFrom(payload: Buffer): CallOrigin {
-  const text: CallerText = JSON.parse(payload.toString());
-  const { peerAddress, localAddress, certificateName, fields } = text;
+  const { fields, ...connection }: CallerText = JSON.parse(payload.toString());
   const metadata = Metadata.of(fields);
-  return { metadata, peerAddress, localAddress, certificateName, deadlineMs: undefined };
+  return { metadata, certificateName: undefined, ...connection, deadlineMs: undefined };
 }
 
 /** The client of a call, as far as the main thread sees it. */

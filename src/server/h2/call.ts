@@ -16,6 +16,8 @@ export interface CallInfo {
   readonly peerAddress: string;
   /** `address:port` of the local end of the connection; undefined if there is none. */
   readonly localAddress?: string | undefined;
+  /** Whether the peer has disabled HTTP/2's server push, as proxies do and grpc-go does not. */
+  readonly disablesPush?: boolean | undefined;
   /** The common name of the client's certificate, if it was verified. */
   readonly certificateName: string | undefined;
   /** The client's deadline, by the endpoint's monotonic clock; undefined: none. */

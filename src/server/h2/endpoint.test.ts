@@ -183,6 +183,15 @@ describe("metadata", () => {
     expect(seen.toSpliced(1, 1)).toEqual(["abc.1", raw, undefined, names, true, "/t.S/Look"]);
   });
 
+  test("has push enabled unless the client's SETTINGS disable it", async () => {
+    const push: Method = {
+      kind: "unary",
+      handler: (call) => call.respond(Buffer.from(String(call.disablesPush))),
+    };
+    const { client } = await serve({ "/t.S/Push": push });
+    expect(String(await unary(client, "/t.S/Push", Buffer.alloc(0)))).toBe("false");
+  });
+
   test("names the client's address", async () => {
     const address: Method = {
       kind: "unary",

@@ -131,6 +131,7 @@ abstract class LocalServerCall extends ServerCall {
   readonly metadata: Metadata;
   readonly peerAddress: string;
   readonly localAddress: string | undefined;
+  readonly disablesPush: boolean | undefined;
   readonly certificateName: string | undefined;
   readonly hasClientLeft: (() => boolean) | undefined;
   readonly cannotWait: boolean | undefined;
@@ -149,6 +150,7 @@ abstract class LocalServerCall extends ServerCall {
     this.metadata = origin.metadata;
     this.peerAddress = origin.peerAddress;
     this.localAddress = origin.localAddress;
+    this.disablesPush = origin.disablesPush;
     this.certificateName = origin.certificateName;
     this.hasClientLeft = origin.hasClientLeft;
     this.cannotWait = origin.cannotWait;

@@ -22,6 +22,7 @@ const UNLIMITED = 0xffff_ffff;
 export interface PeerSettings {
   readonly initialWindow: number | undefined;
   readonly headerTableBytes: number | undefined;
+  readonly disablesPush: boolean;
 }
 
 /** Parses a SETTINGS payload, or returns the error code for an invalid one. */
@@ -33,6 +34,7 @@ export function readSettings(
   if ((end - start) % ENTRY_BYTES !== 0) return ErrorCode.frameSizeError;
   let initialWindow: number | undefined;
   let headerTableBytes: number | undefined;
+  let disablesPush = false;
   for (let at = start; at < end; at += ENTRY_BYTES) {
     const name = ((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0);
     const value = uint32At(bytes, at + 2);
@@ -43,6 +45,7 @@ export function readSettings(
         break;
       case SETTING_ENABLE_PUSH:
         if (value > 1) return ErrorCode.protocolError;
+        disablesPush = value === 0;
         break;
       case SETTING_INITIAL_WINDOW_SIZE:
         if (value > WINDOW_BYTES_MAX) return ErrorCode.flowControlError;
@@ -55,7 +58,7 @@ export function readSettings(
       default:
     }
   }
-  return { initialWindow, headerTableBytes };
+  return { initialWindow, headerTableBytes, disablesPush };
 }
 
 /** The payload of our own SETTINGS. */

@@ -44,6 +44,7 @@ export interface StreamHost extends CallHost {
   readonly requests: RequestQueue<OpenStream>;
   readonly peerAddress: string;
   readonly localAddress: string | undefined;
+  readonly disablesPush: boolean;
   readonly certificateName: string | undefined;
   /** Counts bytes of incomplete messages; false if there are too many. */
   assemblyGrew(bytes: number): boolean;
@@ -107,6 +108,10 @@ export abstract class ServerStream extends ServerCall implements OpenStream, Mes
 
   get localAddress(): string | undefined {
     return this.host.localAddress;
+  }
+
+  get disablesPush(): boolean {
+    return this.host.disablesPush;
   }
 
   get certificateName(): string | undefined {

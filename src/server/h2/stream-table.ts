@@ -52,6 +52,7 @@ export class StreamTable implements StreamHost, QueueHost<OpenStream> {
   readonly limits: H2Limits;
   readonly peerAddress: string;
   readonly certificateName: string | undefined;
+  disablesPush = false;
   readonly #output: Output;
   readonly held: HeldBytes;
   readonly #context: StreamTableContext;

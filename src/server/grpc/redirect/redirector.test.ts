@@ -183,6 +183,25 @@ test.each([
   expect(write.error).toBe(REJECTED);
 });
 
+test("after no leader, only the Go client's keep-alive streams wait for their handler", () => {
+  const { call, become, opened, timers } = member();
+  const { leaseKeepAlive } = LeaseService;
+  become("isolated");
+  for (let count = 0; count < 2; count++) {
+    call(leaseKeepAlive);
+    opened.pop()?.fail(rpcErrors.noLeader.code, rpcErrors.noLeader.message);
+  }
+  call(WatchService.watch);
+  call(leaseKeepAlive, {});
+  expect(opened.splice(0)).toHaveLength(2);
+  call(leaseKeepAlive);
+  call(leaseKeepAlive).cancel();
+  timers.advance(249);
+  expect(opened).toHaveLength(0);
+  timers.advance(1);
+  expect(opened.map(({ ended }) => ended)).toEqual([false]);
+});
+
 test("a call is admitted in its ninth attempt, and redirected again in the next fault", () => {
   const { call, become, timers } = member();
   become("stalled");
