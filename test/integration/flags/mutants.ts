@@ -25,8 +25,9 @@ const linked = ["node_modules", "test/interop/bin"];
 /** The file that looks up all flags, environment variables and keys of the configuration file. */
 const settings = "src/server/config/settings.ts";
 const before = "    const given = this.#values.get(name);\n";
-const after = `    const isIgnored = name === process.env["IGNORED_FLAG"];
-    const given = isIgnored ? undefined : this.#values.get(name);\n`;
+const after = "    const given = name === ignoredFlag ? undefined : this.#values.get(name);\n";
+/** Names the ignored flag. A variable would not reach servers that tests start without an environment. */
+const flagFile = (copy: string): string => join(copy, "ignored-flag");
 
 function makeCopy(): string {
   const copy = mkdtempSync(join(tmpdir(), "etcdx-ignored-"));
@@ -40,13 +41,17 @@ function makeCopy(): string {
   const text = readFileSync(join(copy, settings), "utf8");
   if (!text.includes(before))
     throw new Error(`${settings} has changed: see ${import.meta.filename}`);
-  writeFileSync(join(copy, settings), text.replace(before, after));
+  const head = `import { readFileSync } from "node:fs";
+const ignoredFlag = readFileSync(${JSON.stringify(flagFile(copy))}, "utf8");\n`;
+  writeFileSync(flagFile(copy), "");
+  writeFileSync(join(copy, settings), head + text.replace(before, after));
   return copy;
 }
 
 /** Whether a test has run and passed. */
 function passes(copy: string, words: readonly string[], ignored: string): boolean {
-  const mode = { IGNORED_FLAG: ignored, THOROUGH: "1", CONFORMANCE_SUBJECT: "etcdx" };
+  writeFileSync(flagFile(copy), ignored);
+  const mode = { THOROUGH: "1", CONFORMANCE_SUBJECT: "etcdx" };
   // The copy is built already, and shares the record of the last build with the checkout.
   const env = { ...process.env, NO_COLOR: "1", TEST_BUILD_IS_CHECKED: copy, ...mode };
   const options = { cwd: copy, env };
