@@ -161,7 +161,10 @@ async function openJson(endpoint: string, { kind, route, request }: Call): Promi
 
 /** Two members, of which the first follows. `HOLDER` has the lock and leads the election. */
 async function startCluster(command: ServerCommand) {
-  const cluster = await TestCluster.start([command, command], tempDir());
+  // Without a quorum, a member that stops can wait for its request timeout.
+  const cluster = await TestCluster.start([command, command], tempDir(), {
+    hasDefaultTimeouts: true,
+  });
   onTestFinished(() => cluster.dispose());
   await cluster.lead(1);
   await cluster.ask(1, async (client) => {

@@ -105,6 +105,8 @@ export async function frozen(
     isFrozen = false;
   };
   return {
+    // An etcd leader with a frozen disk looks healthy to `top` until its followers time out.
+    hasDefaultTimeouts: true,
     follow: thaw,
     argsOf: (at) => (at === member ? [...dirs, ...args] : []),
     cause(monitored) {
