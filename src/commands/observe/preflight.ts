@@ -2,6 +2,8 @@
 //
 // The checks before an observer is added. None of them changes anything.
 
+import { existsSync, readdirSync } from "node:fs";
+import { dirname } from "node:path";
 import { errorText } from "../../base/error-text.ts";
 import { isSecureUrl } from "../../base/secure-url.ts";
 import { siBytes } from "../../base/si-bytes.ts";
@@ -108,16 +110,23 @@ async function portProblems(config: ServerConfig): Promise<string[]> {
   );
   for (const each of tried) if (each.status === "fulfilled") await each.value.close();
   const remedy = "change --peer-url, --listen-client-urls or --listen-metrics-urls";
-  return tried.flatMap((each) => ("reason" in each ? `${errorText(each.reason)}; ${remedy}` : []));
+  return [
+    ...tried.flatMap((each) => ("reason" in each ? errorText(each.reason) : [])),
+    ...urls.flatMap(({ socketPath = ".", text }) =>
+      existsSync(dirname(socketPath)) ? [] : `the directory of ${text} does not exist`,
+    ),
+  ].map((cause) => `${cause}; ${remedy}`);
 }
 
-function* spaceProblems({ status, settings }: Cluster, { dataDir, backups }: ServerConfig) {
+function* spaceProblems({ status, settings }: Cluster, { dataDir, walDir, backups }: ServerConfig) {
   const { dbSize, dbSizeInUse } = status;
   const quotaBytes =
     status.dbSizeQuota ||
     Number(settings.find(({ name }) => name === "quota-backend-bytes")?.value);
   if (quotaBytes > 0 && dbSizeInUse > QUOTA_SHARE_MAX * quotaBytes)
     yield `the cluster uses ${siBytes(dbSizeInUse)} of a quota of ${siBytes(quotaBytes)}, and the leader's file grows during the first copy: compact it, or raise the quota`;
+  if (walDir && existsSync(walDir) && readdirSync(walDir).length > 0)
+    yield `--wal-dir ${walDir} is not empty: choose a new directory`;
   const [data, saved] = [nearestExisting(dataDir), nearestExisting(backups?.directory ?? dataDir)];
   checkWritable(saved, "--backup-dir");
   const dataBytes = DATA_FACTOR * dbSize + SPARE_BYTES;

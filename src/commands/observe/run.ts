@@ -60,7 +60,10 @@ export async function runObserve(call: Call): Promise<number> {
     startServer(config, config.logging.format === "short" ? withProgress(call, logger) : logger);
   const code = await runServer(argv, io, { start });
   if (code !== 0)
-    print(call, "The observer has stopped. To remove it, run this command with --leave.");
+    print(
+      call,
+      "The observer has stopped. To remove or replace it, run this command with --leave.",
+    );
   return code;
 }
 
@@ -79,10 +82,10 @@ function peerUrl({ values }: Call, setup: Setup | undefined): MemberUrl | undefi
   const text = values.text("peer-url") || setup?.peerUrl;
   if (text === undefined) return undefined;
   const parsed = parseMemberUrls([text]);
-  const url = parsed.ok ? parsed.urls[0] : undefined;
+  const url = parsed.ok && !text.includes("@") ? parsed.urls[0] : undefined;
   if (url?.port && !["", "0.0.0.0", "::"].includes(url.hostname)) return url;
   throw badArguments(
-    "--peer-url must be one URL that the voters can reach, such as https://10.0.0.4:2380",
+    "--peer-url must be one URL that the voters can reach, without a user, such as https://10.0.0.4:2380",
   );
 }
 

@@ -37,7 +37,8 @@ export function serverLine(
     .flatMap(({ id, peerUrls }) => peerUrls.map((each) => `${id.toString(16)}=${each}`));
   const dataDir = call.values.text("data-dir");
   const name = given["name"] ?? "observer";
-  if (name === "") throw badArguments("--name is empty: give it a value, or omit it");
+  if (/^$|[,=]/.test(name))
+    throw badArguments('--name is empty, or has "," or "=": choose another');
   const fixed = {
     observer: "true",
     "data-dir": dataDir,

@@ -153,8 +153,9 @@ async function askPeers<T>(
   ask: (urls: readonly string[], id: bigint) => Promise<T | undefined>,
 ): Promise<T[]> {
   const { transport } = parts.peers.links;
+  const { membership, identity } = parts.state;
   const responses = await Promise.all(
-    otherMemberIds(parts).map((id) => ask(transport.urlsOf(id), id)),
+    membership.peersOf(identity.memberId).map(({ id }) => ask(transport.urlsOf(id), id)),
   );
   return responses.filter((response) => response !== undefined);
 }

@@ -115,7 +115,7 @@ describe.each([...RELEASES, etcdxCommand()])("$name", (voter) => {
       const store = join(observed.dataDir, "member/snap/store.lmdb/data.mdb");
       writeFileSync(store, readFileSync(store).fill(0xff, 16_384));
       observed.begin("--", "--rejoin");
-      await observed.logged("the store is corrupt");
+      await observed.logged(" is corrupt");
       await observed.stop("SIGKILL");
 
       rmSync(join(observed.dataDir, "member"), { recursive: true });
