@@ -6,6 +6,7 @@ import { requireGoLoad } from "./cluster/go-load.ts";
 import { listWorkloadRows, runWorkloads, workloadSeconds } from "./cluster/main.ts";
 import { curveSeconds, listCurve, runCurve } from "./curve.ts";
 import { curveChart } from "./curve-chart.ts";
+import { daySeconds, listDay, runDay } from "./day/main.ts";
 import { distantSeconds, listDistant, runDistant } from "./distant.ts";
 import { compareFaults, listFaults } from "./faults/main.ts";
 import { comparePairs, listPairs } from "./faults/pairs/main.ts";
@@ -19,6 +20,7 @@ import { listScenarios, runScenarios, scenarioSeconds } from "./scenarios/main.t
 import { selectNames } from "./select.ts";
 import { reportFailure } from "./starts.ts";
 import { listSteadyState, runSteadyState, steadySeconds } from "./steady-state.ts";
+import { stealTime } from "./steal.ts";
 
 const [PAGE, CHART, README] = ["bench/README.md", "bench/curve.svg", "README.md"];
 
@@ -40,6 +42,7 @@ interface Part {
 const PARTS: Record<Options["parts"][number], Part> = {
   steady: { list: listSteadyState, run: runSteadyState, seconds: (_, it) => steadySeconds(it) },
   curve: { list: listCurve, run: runCurve, seconds: (_, it) => curveSeconds(it) },
+  day: { list: listDay, run: runDay, seconds: (_, it) => daySeconds(it) },
   pauses: { list: listPauses, run: runPauses, seconds: (_, it) => pausesSeconds(it) },
   workloads: { list: listWorkloadRows, run: runWorkloads, seconds: workloadSeconds },
   scenarios: { list: listScenarios, run: runScenarios, seconds: scenarioSeconds },
@@ -87,7 +90,9 @@ async function main(args: string[], signal: AbortSignal): Promise<void> {
   }
   for (const { part, names } of parts) {
     try {
+      stealTime.reset();
       const section = await PARTS[part].run(names, options);
+      console.log(`\n${part}: steal time was ${stealTime.percent.toFixed(1)} %.`);
       if (typeof section !== "string") continue;
       console.log(`\n${section}\n`);
       if (options.updatesDocs) publish(part, section);

@@ -13,7 +13,8 @@ Without PART, the first three run.
   steady         three members under the fixed-rate load of a Kubernetes control plane
   workloads      etcd's Go client against three members, as fast as they respond
   scenarios      restarts, maintenance, memory, a flood
-  curve          the steady state at several loads, and the highest load of each server
+  curve          the steady state at several loads
+  day            one member and three under a light load for 20 minutes, with TLS, probes and scrapes
   pauses         the longest busy times of etcdx's main thread in the steady state, with their causes
   distant        one caller and the steady load, with a round trip of 1, 10 and 50 ms between members
   observer       what an observer costs a cluster of etcd, beside a learner of etcd
@@ -31,10 +32,10 @@ Without PART, the first three run.
   --list         prints the rows; those in parentheses run only with --only
   --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does.
                  pairs: only with those, not also with the defaults
-  --starts N     how often new servers are measured; a ratio needs 3 (4; curve and distant 3; most scenarios 1).
+  --starts N     how often new servers are measured; a ratio needs 3 (4; curve and distant 3; day and most scenarios 1).
                  faults: the runs of each row, whose medians count (1; published rows of the README at least 3)
-  --duration N   steady: seconds of each start, a multiple of 10 (120; curve 90; builds 30; pauses 60; distant 10)
-  --nodes N      steady: the size of the load (what takes about 60 % of the CPUs; pauses 1000; distant 200)
+  --duration N   steady: seconds of each start, a multiple of 10 (120; curve 90; day 1200; builds 30; pauses 60; distant 10)
+  --nodes N      steady: the size of the load (what takes about 60 % of the CPUs; day 100; pauses 1000; distant 200)
   --loads a,b    curve: the sizes of the load, in nodes (400,2000,5000)
   --rounds N     workloads: rounds in each start, after as many for warm-up (6); pairs: seeds
   --seconds N    length of a workload's round (0.2), or of a fault (12)
@@ -53,6 +54,7 @@ Without PART, the first three run.
 const PARTS = [
   "steady",
   "curve",
+  "day",
   "pauses",
   "workloads",
   "scenarios",
@@ -175,7 +177,7 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   if (positionals.length > 0 && part === undefined) {
     throw new Error(`there is no part "${positionals.join(" ")}"; there are ${PARTS.join(", ")}`);
   }
-  const hasOwnReferences = part === "builds" || part === "large";
+  const hasOwnReferences = part === "builds" || part === "large" || part === "day";
   const free = part === "faults" ? "only" : hasOwnReferences ? "against" : undefined;
   const changed = FIXED_IN_DOCS.find((flag) => flag !== free && values[flag]);
   if (values["update-docs"] && changed) throw new Error(`--update-docs excludes --${changed}`);

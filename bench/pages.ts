@@ -4,6 +4,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
+import { stealTime } from "./steal.ts";
 
 export type Cells = readonly string[];
 
@@ -54,5 +55,6 @@ export function readPage(path: string): string {
 }
 
 export function updatePage(path: string, update: (page: string) => string): void {
+  stealTime.requireUndisturbed(path);
   writeFileSync(join(ROOT, path), update(readPage(path)));
 }

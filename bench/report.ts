@@ -86,6 +86,16 @@ export function comparisonTable(comparison: Comparison, rows = rowNames(comparis
   );
 }
 
+/** The table of the rows whose names begin with `title` and a colon. */
+export function prefixTable(comparison: Comparison, title: string): string {
+  const prefix = `${title}: `;
+  const rows = rowNames(comparison).filter((row) => row.startsWith(prefix));
+  return table(
+    headOf(comparison, title),
+    rows.map((row) => [row.slice(prefix.length), ...cellsOf(comparison, row)]),
+  );
+}
+
 export function startsText({ starts }: Comparison): string {
   return starts.length === 1 ? "a single measurement" : `${starts.length} starts`;
 }

@@ -30,9 +30,11 @@ export function isEtcdx({ words }: ServerCommand): boolean {
   return words.includes("server");
 }
 
-/** Like `asShipped` of the harness, for any build of etcdx. */
+/** Like `asShipped` of the harness, for any build of etcdx, but with backups as rarely as shipped. */
 export function shipped(command: ServerCommand): ServerCommand {
-  return { ...command, isShipped: isEtcdx(command) };
+  if (!isEtcdx(command)) return command;
+  const isChosen = command.words.some((word) => word.startsWith("--backup-interval"));
+  return { ...(isChosen ? command : withFlags(command, "--backup-interval=1h")), isShipped: true };
 }
 
 /** The words that start the server's own etcdctl or etcdutl. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Three members under the fixed-rate load of a control plane. Several such clusters can run at the same
+// A cluster under the fixed-rate load of a control plane. Several such clusters can run at the same
 // time, so that they meet the same noise. A list takes a whole CPU, and would delay the requests of the
 // other clusters. So the clusters list in turn, after a time without lists, and the latencies during
 // another cluster's list are discarded.
@@ -9,6 +9,7 @@ import { TestCluster } from "../test/support/harness/cluster.ts";
 import { processCpuMicros } from "../test/support/harness/process-cpu.ts";
 import type { ServerCommand } from "../test/support/harness/server-command.ts";
 import { startGoLoad } from "./cluster/go-load.ts";
+import { connectionFlags, issueCertificate } from "./cluster/security.ts";
 import type { LineProcess } from "./line-process.ts";
 import type { Options } from "./options.ts";
 import { anonymousMegabytes } from "./process-memory.ts";
@@ -52,16 +53,18 @@ export class Plane {
     nodes: number,
     { parentDir }: Options,
     cleanup: AsyncDisposableStack,
+    { members, isSecure } = { members: 3, isSecure: false },
   ): Promise<Plane> {
     const directory = newDirectory(parentDir, cleanup);
-    const cluster = await TestCluster.start([command, command, command], directory, {
+    const security = isSecure ? await issueCertificate(directory) : undefined;
+    const cluster = await TestCluster.start(Array(members).fill(command), directory, {
+      ...(security && { security }),
       hasDefaultTimeouts: true,
     });
     cleanup.defer(() => cluster.dispose());
-    const urls = cluster.endpoints.map((endpoint) => `http://${endpoint}`);
     return new Plane(
       cluster,
-      await startGoLoad([`-endpoints=${urls}`, `-nodes=${nodes}`], cleanup),
+      await startGoLoad([...connectionFlags(cluster, security), `-nodes=${nodes}`], cleanup),
     );
   }
 
@@ -105,6 +108,10 @@ export class Plane {
         millis: performance.now() - beginMs,
       });
     }
+  }
+
+  get endpoints(): string[] {
+    return this.#cluster.endpoints;
   }
 
   endLoad(): Promise<void> {

@@ -37,7 +37,7 @@ function nodesOf({ nodes, commands }: Options): number {
   return perCpu * availableParallelism();
 }
 
-function figuresOf(windows: readonly Window[]): Figure[] {
+export function figuresOf(windows: readonly Window[]): Figure[] {
   const all = (of: keyof Window) => windows.flatMap((window) => window[of]);
   const values: Record<keyof typeof STEADY_ROWS, number> = {
     cpu: sum(all("cpuMicros")) / sum(all("millis")),

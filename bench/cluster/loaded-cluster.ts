@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { TestAuthority } from "../../test/support/harness/certificates.ts";
-import { type SecurityFiles, TestCluster } from "../../test/support/harness/cluster.ts";
+import { TestCluster } from "../../test/support/harness/cluster.ts";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import type { LineProcess } from "../line-process.ts";
 import { newDirectory } from "../starts.ts";
 import { type Order, type Round, startGoLoad } from "./go-load.ts";
+import { connectionFlags, issueCertificate } from "./security.ts";
 
 const QUOTA_BYTES = 8 * 1024 ** 3;
 const LOG_CHARACTERS_SHOWN = 2000;
@@ -47,14 +47,10 @@ export class LoadedCluster {
       ...(security && { security }),
     });
     cleanup.defer(() => cluster.dispose());
-    const scheme = security === undefined ? "http" : "https";
     const flags = [
-      `-endpoints=${cluster.endpoints.map((endpoint) => `${scheme}://${endpoint}`).join()}`,
+      ...connectionFlags(cluster, security),
       `-pids=${cluster.processes.map(({ pid }) => pid).join()}`,
       ...[`-keys=${plan.keys}`, `-seed=${plan.seed}`],
-      ...(security === undefined
-        ? []
-        : [`-cacert=${security.caFile}`, `-cert=${security.certFile}`, `-key=${security.keyFile}`]),
     ];
     const load = await startGoLoad(flags, cleanup);
     return new LoadedCluster(command.name, cluster, load);
@@ -91,10 +87,4 @@ export class LoadedCluster {
   async verify(): Promise<void> {
     await this.#cluster.sameHash();
   }
-}
-
-async function issueCertificate(directory: string): Promise<SecurityFiles> {
-  const authority = await TestAuthority.create("bench", directory);
-  const { certFile, keyFile } = await authority.issue("member");
-  return { certFile, keyFile, caFile: authority.caFile };
 }

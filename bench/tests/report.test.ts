@@ -4,12 +4,19 @@ import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { buildTables } from "../builds.ts";
 import { measureTable } from "../cluster/main.ts";
-import { HIGHEST_ROW, isTaken, loadTable, runCurve, searchHighest } from "../curve.ts";
+import { runCurve } from "../curve.ts";
 import { curveChart } from "../curve-chart.ts";
 import { headline } from "../headline.ts";
 import { readOptions } from "../options.ts";
-import { MACHINE, readPage, replacePart, rowsOf, table } from "../pages.ts";
-import { type Comparison, caption, comparisonTable, ratioCell, violations } from "../report.ts";
+import { MACHINE, readPage, replacePart, rowsOf } from "../pages.ts";
+import {
+  type Comparison,
+  caption,
+  comparisonTable,
+  prefixTable,
+  ratioCell,
+  violations,
+} from "../report.ts";
 import { selectNames } from "../select.ts";
 import { repeatStarts } from "../starts.ts";
 
@@ -64,15 +71,14 @@ function pageWithCurve(): string {
     ...rows("2,000", [20, 50], [600, 600], [12, 1]),
     ...rows("5,000", [50, 200], [1200, 1500], [1, 1]),
   });
-  const tables = [400, 2000, 5000].map((nodes) => loadTable(curve, nodes));
-  const highest = table(["", "a", "b"], [[HIGHEST_ROW, "4,500", "1,800"]]);
+  const tables = ["400", "2,000", "5,000"].map((nodes) => prefixTable(curve, `${nodes} nodes`));
   const workloads = comparisonOf({ "x: ops": [8, 1], "y: ops": [1, 2], "z: ops": [3, 1] });
   const part = (name: string, ...texts: string[]) =>
     [`<!-- ${name} -->`, caption("A load", curve), ...texts, `<!-- end of ${name} -->\n`].join(
       "\n\n",
     );
   return (
-    part("curve", ...tables, highest) +
+    part("curve", ...tables) +
     part("workloads", measureTable(workloads, ["x", "y", "skipped", "z"], "ops"))
   );
 }
@@ -137,7 +143,7 @@ test("the README compares distant members with the flag and etcd", () => {
 });
 
 test("each point of the chart is at the labels of its load and its value", () => {
-  const [p99 = "", cpu = ""] = curveChart(pageWithCurve()).split("<g ");
+  const [, p99 = "", cpu = ""] = curveChart(pageWithCurve()).split("<g ");
   const lines = (panel: string) =>
     [...panel.matchAll(/points="(.*?)"/g)].map(([, all = ""]) => all.split(" "));
   const at = (panel: string, nodes: string, value: string) => {
@@ -156,28 +162,6 @@ test("the published chart shows the published tables", () => {
   expect(readPage("bench/curve.svg")).toBe(curveChart(readPage("bench/README.md")));
 });
 
-test.each([
-  [3000, [3200, 2500, 2800], { taken: 2800, missed: 3200 }],
-  [12_000, [10_000, 20_000, 14_000], { taken: 10_000, missed: 14_000 }],
-  [90_000, [10_000, 20_000, 40_000], { taken: 40_000, missed: Infinity }],
-  [150, [200, 100, 140], { taken: 140, missed: 200 }],
-])("the search for a highest load of %i tries %j", async (highest, expected, bounds) => {
-  const known = new Map([400, 2000, 5000].map((nodes) => [nodes, nodes <= highest]));
-  const tried: number[] = [];
-  const takes = async (nodes: number) => tried.push(nodes) > 0 && nodes <= highest;
-  expect(await searchHighest(known, 3, takes)).toEqual(bounds);
-  expect(tried).toEqual(expected);
-});
-
-test("a server has not taken a load with a high p99, without one, or with failed requests", () => {
-  const { starts } = comparisonOf({
-    "10 nodes: write, p99, ms": [49, 51, 1],
-    "10 nodes: failed requests": [0, 0, 1],
-  });
-  const taken = [0, 1, 2, 3].map((server) => isTaken(starts, server, 10));
-  expect(taken).toEqual([true, false, false, false]);
-});
-
 test("runs of the curve that fail leave tables without figures, and fail the benchmark", async () => {
   vi.spyOn(console, "error").mockImplementation(() => {});
   onTestFinished(() => {
@@ -186,7 +170,7 @@ test("runs of the curve that fail leave tables without figures, and fail the ben
   });
   const options = readOptions(["curve", "--smoke", "--against=none"], new AbortController().signal);
   const section = await runCurve([], { ...options, parentDir: import.meta.filename });
-  expect(section).toContain(`| ${HIGHEST_ROW} | not found |`);
+  expect(section).toMatch(/\| 20 nodes \| etcdx \|\n\| --- \| --: \|$/);
   expect(process.exitCode).toBe(1);
 });
 
@@ -211,6 +195,7 @@ test("references are repeated or separated by commas, which may also occur in fl
 
 test.each([
   ["README.md", "results"],
+  ["bench/README.md", "day"],
   ["bench/README.md", "curve"],
   ["bench/README.md", "workloads"],
   ["bench/README.md", "scenarios"],
