@@ -17,7 +17,10 @@ function programName() {
 }
 
 /** The built program; in a checkout that was not built, the sources. */
-function loadMain() {
+function loadMain(name, words) {
+  const probe = path.join(__dirname, "..", "dist", "probe.cjs");
+  const mayBeProbe = words.includes("endpoint") && words.includes("health") && fs.existsSync(probe);
+  if (mayBeProbe && require(probe).isProbe(name, words)) return require(probe);
   const built = path.join(__dirname, "..", "dist", "main.cjs");
   if (fs.existsSync(built)) return require(built);
   return import("../src/main.ts");
@@ -86,8 +89,9 @@ async function launch() {
   const name = programName();
   nameProcess(name);
   failIfUnfinished(name);
-  const { main } = await loadMain();
-  const code = await main(name, process.argv.slice(2));
+  const words = process.argv.slice(2);
+  const { main } = await loadMain(name, words);
+  const code = await main(name, words);
   isFinished = true;
   process.exit(code);
 }

@@ -8,7 +8,7 @@
  * one entry in the compile cache, no module graph to resolve. Modules in it that a command does not
  * use are not evaluated, and packages that only few commands need are separate files. The server
  * and the embedding API are ES modules with common chunks; `main.cjs` loads the server on demand.
- * `build-library.ts` builds the client library.
+ * `probe.cjs` is the part of it that `endpoint health` needs. `build-library.ts` builds the client library.
  *
  * With `--failpoints` it builds programs for tests, which can be stopped and slowed down at the places
  * in `src/base/failpoint-names.ts`, into a folder of their own. With `--check` it builds nothing, and only
@@ -165,12 +165,22 @@ const lazyCommands: Plugin = {
   },
 };
 
-async function buildMain(): Promise<Metafile> {
+/** Leaves out the other programs and commands, which `isProbe` never lets run. */
+const onlyProbe: Plugin = {
+  name: "only probe",
+  setup: (hooks) =>
+    hooks.onResolve({ filter: /\?whole$|^\.\/commands\/(?:util|init|dev)\// }, ({ path }) =>
+      path === "./health.ts?whole" ? undefined : { path, external: true },
+    ),
+};
+
+async function buildMain(name: string, ...plugins: readonly Plugin[]): Promise<Metafile> {
   const { metafile } = await build({
     ...shared,
     ...commonJs,
-    entryPoints: { main: "src/main.ts" },
+    entryPoints: [`src/${name}.ts`],
     plugins: [
+      ...plugins,
       failpoints,
       grpcLoader,
       elsewhere(/^\.\/commands\/server\/run\.ts$/, "./server.js"),
@@ -284,7 +294,8 @@ if (process.argv.includes("--check")) {
     for (const [path, text] of outdatedFiles()) writeFileSync(join(root, path), text);
   rmSync(dist, { recursive: true, force: true });
   const metafiles = await Promise.all([
-    buildMain(),
+    buildMain("main"),
+    buildMain("probe", onlyProbe),
     buildOclif(),
     ...Object.entries(ON_DEMAND).map(buildOnDemand),
     buildModules(SERVER),

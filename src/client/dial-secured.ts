@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { STATUS_CODES } from "node:http";
 import { connect, isIP, type Socket, type SocketConstructorOpts } from "node:net";
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from "node:tls";
 import { secureOptions } from "../platform/tls/secure-options.ts";
@@ -83,6 +82,8 @@ export async function openTunnel(
   const status = /^HTTP\/1\.\d (\d{3})/.exec(head)?.[1] ?? "";
   if (status === "200") return;
   socket.destroy();
+  // Loaded only here, since every command with TLS would otherwise pay for it.
+  const { STATUS_CODES } = await import("node:http");
   const text = `${status} ${STATUS_CODES[status] ?? ""}`.trim();
   throw new Error(`failed to do connect handshake, status code: ${text}`);
 }

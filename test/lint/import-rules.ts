@@ -291,6 +291,7 @@ export const importRules: readonly ImportRule[] = [
   ),
   // The entry point of the programs selects a command; oclif needs the list of commands.
   rule("main.ts", "cli", "commands", "base"),
+  rule("probe.ts", "cli", "commands", "main.ts"),
   rule("oclif-commands.ts", "commands", "main.ts"),
 ];
 

@@ -70,6 +70,13 @@ test("the file that every command loads contains neither the server nor a cipher
   ).toEqual([]);
 });
 
+test("a probe loads one command, and no code of the store", () => {
+  const { sources } = JSON.parse(readFileSync(join(root, "dist/probe.cjs.map"), "utf8"));
+  expect(sources.filter((path: string) => /\?whole|src\/core\/backend/.test(path))).toEqual([
+    "../src/commands/ctl/endpoint/health.ts?whole",
+  ]);
+});
+
 test("what is bundled is not installed a second time", () => {
   const { dependencies } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   const bundled = readFileSync(join(root, "dist/bundled-licences.txt"), "utf8").split("\n");
