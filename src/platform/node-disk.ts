@@ -181,10 +181,11 @@ class NodeFile implements DiskFile {
   }
 
   async fillZeros(position: number, length: number, blockBytes = ZEROS_BYTES): Promise<void> {
-    const descriptor = this.#open("fill");
     const end = position + length;
     let at = position;
     while (at < end) {
+      // After a close between two blocks, the descriptor may be another file's.
+      const descriptor = this.#open("fill");
       const size = Math.min(ZEROS_BYTES, blockBytes, end - at);
       await this.#aside("fill", (done) => {
         fs.write(descriptor, this.#zeros(), 0, size, at, (error, count) => {

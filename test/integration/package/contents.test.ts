@@ -70,11 +70,10 @@ test("the file that every command loads contains neither the server nor a cipher
   ).toEqual([]);
 });
 
-test("a probe loads one command, and no code of the store", () => {
+test("a probe loads neither the store nor etcdutl", () => {
   const { sources } = JSON.parse(readFileSync(join(root, "dist/probe.cjs.map"), "utf8"));
-  expect(sources.filter((path: string) => /\?whole|src\/core\/backend/.test(path))).toEqual([
-    "../src/commands/ctl/endpoint/health.ts?whole",
-  ]);
+  expect(sources).toContain("../src/commands/ctl/endpoint/health.ts");
+  expect(sources.filter((path: string) => /core\/backend|commands\/util/.test(path))).toEqual([]);
 });
 
 test("what is bundled is not installed a second time", () => {
