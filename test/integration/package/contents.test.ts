@@ -70,6 +70,12 @@ test("the file that every command loads contains neither the server nor a cipher
   ).toEqual([]);
 });
 
+test("a probe loads neither the store nor etcdutl", () => {
+  const { sources } = JSON.parse(readFileSync(join(root, "dist/probe.cjs.map"), "utf8"));
+  expect(sources).toContain("../src/commands/ctl/endpoint/health.ts");
+  expect(sources.filter((path: string) => /core\/backend|commands\/util/.test(path))).toEqual([]);
+});
+
 test("what is bundled is not installed a second time", () => {
   const { dependencies } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   const bundled = readFileSync(join(root, "dist/bundled-licences.txt"), "utf8").split("\n");
