@@ -20,6 +20,11 @@ import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 /** A member ignores the request while the watch is behind, so it is repeated. */
 const PROGRESS_MS = 50;
 
+export interface PastOptions extends CallOptions {
+  /** For a server that reports progress too early: the history has ended after this long without a past event. */
+  readonly quietMs?: number;
+}
+
 /**
  * The answers of a watch that starts in the past, up to the current revision. If the history is
  * compacted, it ends earlier with an answer that has the compact revision. A start among the
@@ -29,7 +34,7 @@ const PROGRESS_MS = 50;
 export async function* watchPast(
   client: Client,
   createRequest: Init<WatchCreateRequest>,
-  options: CallOptions,
+  options: PastOptions,
 ): AsyncGenerator<WatchResponse> {
   const { key = "", startRevision = 0 } = createRequest;
   let isFirst = true;
@@ -48,7 +53,7 @@ export async function* watchPast(
 async function* watchOnce(
   client: Client,
   createRequest: Init<WatchCreateRequest>,
-  { deadlineMs = Number.POSITIVE_INFINITY, ...options }: CallOptions,
+  { deadlineMs = Number.POSITIVE_INFINITY, quietMs = 0, ...options }: PastOptions,
 ): AsyncGenerator<WatchResponse> {
   const patienceMs = deadlineMs - Date.now();
   let current = 0;
@@ -72,14 +77,18 @@ async function* watchOnce(
     else void session.requestProgress();
   }, PROGRESS_MS);
   try {
-    for await (const answer of await session.watch(createRequest)) {
+    const answers = await session.watch(createRequest);
+    let pastEventMs = performance.now();
+    for await (const answer of answers) {
       const isPresent = answer.events.length === 0 && answer.compactRevision === 0;
       // The watch may be on another member than the read, and that one may be behind.
       if (isPresent && (answer.header?.revision ?? current) < current) continue;
+      if (isPresent && performance.now() - pastEventMs < quietMs) continue;
       if (isPresent) return;
       deadlineMs = Number.POSITIVE_INFINITY;
       yield answer;
       deadlineMs = Date.now() + patienceMs;
+      if ((answer.events[0]?.kv?.modRevision ?? 0) <= current) pastEventMs = performance.now();
     }
     if (isLate) throw new RpcError(GrpcCode.deadlineExceeded, "context deadline exceeded");
   } catch (error) {
@@ -98,7 +107,7 @@ async function* watchOnce(
 export async function oldestRevision(
   client: Client,
   key: Uint8Array | string,
-  options: CallOptions,
+  options: PastOptions,
 ): Promise<number> {
   for await (const { compactRevision } of watchOnce(client, { key, startRevision: 1 }, options)) {
     if (compactRevision !== 0) return compactRevision;

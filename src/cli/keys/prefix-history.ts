@@ -6,8 +6,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { KVService } from "../../api/gen/etcdserverpb.ts";
-import type { CallOptions, Client } from "../../client/index.ts";
+import { KVService, MaintenanceService } from "../../api/gen/etcdserverpb.ts";
+import type { Client } from "../../client/index.ts";
 import { readCatalog } from "../../offline/archive/catalog.ts";
 import { type ArchiveSource, timelineOfCluster } from "../../offline/archive/choose-timeline.ts";
 import { addChange, type KeyChanges } from "../../offline/archive/key-changes.ts";
@@ -21,11 +21,13 @@ import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import type { KeyRange } from "../key-range.ts";
 import { offline, offlineNow } from "../util/database.ts";
 import { longWork } from "../util/long-work.ts";
-import { compactedMeanwhile, oldestRevision, watchPast } from "./past.ts";
+import { compactedMeanwhile, oldestRevision, type PastOptions, watchPast } from "./past.ts";
 import { RevisionTimes } from "./revision-times.ts";
 import { endOf } from "./snapshot-source.ts";
 
 const DELETE = 1;
+/** These releases can report progress for a watch that is behind. They serve such watches every 100 ms. */
+const EARLY_PROGRESS = { versions: /^3\.5\.(\d|1[0-2])$/, quietMs: 2000 };
 
 type Archive = Omit<ArchiveSource, "target">;
 
@@ -40,7 +42,7 @@ export interface HistoryQuery {
   readonly call: Call;
   readonly session: Session;
   readonly client: Client;
-  readonly options: () => CallOptions;
+  readonly options: () => PastOptions;
   readonly range: KeyRange;
   readonly target: Exclude<Target, { kind: "latest" }>;
   /** 0 for the first change after the target. */
@@ -61,12 +63,26 @@ export interface PrefixHistory extends KeyChanges {
   readonly warning: string | undefined;
 }
 
-export async function prefixHistory(query: HistoryQuery): Promise<PrefixHistory> {
-  const { client, range, options, archive, target } = query;
-  const reading = { ...options(), repeatable: true };
+async function forServerVersion(query: HistoryQuery): Promise<HistoryQuery> {
+  const { call, client, options } = query;
+  const { versions, quietMs } = EARLY_PROGRESS;
+  const status = client.call(MaintenanceService.status, {}, { ...options(), repeatable: true });
+  // Later releases may show their status only to root.
+  const { version = "" } = (await status.catch(() => undefined)) ?? {};
+  if (!versions.test(version)) return query;
+  call.terminal.error(
+    `Warning: etcd ${version} does not show where its history ends, so a slow member can hide changes: check the result\n`,
+  );
+  return { ...query, options: () => ({ ...options(), quietMs }) };
+}
+
+export async function prefixHistory(given: HistoryQuery): Promise<PrefixHistory> {
+  const { client, range, archive, target } = given;
+  const reading = { ...given.options(), repeatable: true };
   const { header } = await client.call(KVService.range, { key: range.key }, reading);
   const { clusterId = 0n, revision: current = 0 } = header ?? {};
-  const oldest = await oldestRevision(client, range.key, options());
+  const query = await forServerVersion(given);
+  const oldest = await oldestRevision(client, range.key, query.options());
   const live = { clusterId, oldest, current };
   if (archive === undefined) {
     const advice = "set --from to a backup directory with an archive";
