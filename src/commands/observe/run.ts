@@ -62,7 +62,7 @@ export async function runObserve(call: Call): Promise<number> {
   if (code !== 0)
     print(
       call,
-      "The observer has stopped. To remove or replace it, run this command with --leave.",
+      "This process has failed. To remove or replace the observer, first run this command with --leave.",
     );
   return code;
 }
@@ -171,7 +171,13 @@ async function leave(call: Call): Promise<undefined> {
       );
     }
     const own = listedObserver(cluster, dataDir, url);
-    if (own === undefined) return print(call, `Cluster ${cluster.id} does not list this observer.`);
+    if (own === undefined) {
+      const urls = cluster.members.flatMap((member) => (member.isLearner ? member.peerUrls : []));
+      return print(
+        call,
+        `Cluster ${cluster.id} does not list this observer. Its learners: ${urls.join(", ") || "none"}`,
+      );
+    }
     const title = `the observer ${own.id.toString(16)} from cluster ${cluster.id}`;
     if (call.values.bool("dry-run")) return print(call, `Would remove ${title}.`);
     await cluster.call(ClusterService.memberRemove, { ID: own.id });

@@ -140,7 +140,7 @@ function migration({ comparisons, equalMs, equalRevisions, peakBytes }: Report):
   const [summary, answer] =
     different > 0
       ? ["has found a difference", "No, not until the difference is explained."]
-      : equal === 0
+      : equalRevisions === 0
         ? ["has not compared its data yet", "Unknown: each comparison needs a compaction."]
         : [`has computed ${run}`, "Yes, as far as these writes show."];
   return {

@@ -12,7 +12,7 @@ export const evidenceShape = object({
   comparedRevision: number,
   /** The revision of the last Raft snapshot. The observer has not computed the revisions up to it. */
   copiedRevision: number,
-  /** From the first start or the last difference, to the last equal comparison. */
+  /** From the first start or the last difference, to the last equal comparison; shifted by `equalAfterGap`. */
   equal: object({ sinceMs: number, untilMs: number, revisions: number }),
   /** The result of the last comparison that was made. */
   differs: bool,
@@ -54,6 +54,11 @@ export function compareHashes(
   return { result: common === own ? "equal" : "different", oddVoters };
 }
 
+/** Leaves out the time since the last equal comparison, whose revisions will not be compared. */
+export function equalAfterGap({ equal }: Evidence, nowMs: number): Evidence["equal"] {
+  return { ...equal, sinceMs: nowMs - (equal.untilMs - equal.sinceMs), untilMs: nowMs };
+}
+
 export function withComparison(
   before: Evidence,
   { result, oddVoters }: Comparison,
@@ -66,7 +71,7 @@ export function withComparison(
     comparisons,
     comparedRevision: Math.max(revision, before.comparedRevision),
   };
-  if (result === "not_made") return counted;
+  if (result === "not_made") return { ...counted, equal: equalAfterGap(before, nowMs) };
   const computed = Math.max(revision - Math.max(before.comparedRevision, before.copiedRevision), 0);
   const differs = result === "different";
   const equal = differs

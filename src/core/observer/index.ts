@@ -9,6 +9,7 @@ export {
   type Comparison,
   compareHashes,
   type Evidence,
+  equalAfterGap,
   evidenceShape,
   newEvidence,
   withComparison,

@@ -30,7 +30,7 @@ test("only revisions that were computed and compared count as equal, until a dif
   expect(add("equal", 90)).toEqual([0, 900, false]);
   expect(add("equal", 130)).toEqual([30, 1300, false]);
   expect(add("not_made", 200)).toEqual([30, 1300, false]);
-  expect(add("equal", 210)).toEqual([40, 2100, false]);
+  expect(add("equal", 210)).toEqual([40, 1400, false]);
   expect(add("different", 220)).toEqual([0, 0, true]);
   expect(add("not_made", 230)).toEqual([0, 0, true]);
   expect(add("equal", 235)).toEqual([5, 150, false]);

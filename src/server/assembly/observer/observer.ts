@@ -6,6 +6,7 @@ import { OBSERVER_PROBLEMS, type ObserverProblem } from "../../../base/observer.
 import { siBytes } from "../../../base/si-bytes.ts";
 import {
   CHECK_MS,
+  equalAfterGap,
   RestorableTime,
   UNLISTED_CHECKS,
   UNREACHABLE_MS,
@@ -60,7 +61,12 @@ export class Observer {
   /** A Raft snapshot has replaced the data. */
   onRestored(): void {
     const { currentRevision, compactRevision } = this.#assembly.engines.store;
-    this.#evidence.save({ copiedRevision: currentRevision, comparedRevision: compactRevision });
+    const equal = equalAfterGap(this.#evidence.current, this.#assembly.clock.unixMs());
+    this.#evidence.save({
+      equal,
+      copiedRevision: currentRevision,
+      comparedRevision: compactRevision,
+    });
   }
 
   #repeat(check: () => Promise<void>): void {
@@ -90,7 +96,7 @@ export class Observer {
     const isUnlisted = member.loop.status().leader === 0n && (await this.#isUnlisted());
     this.#unlistedChecks = isUnlisted ? this.#unlistedChecks + 1 : 0;
     if (this.#unlistedChecks < UNLISTED_CHECKS) return;
-    const text = `no voter lists this observer: the cluster was restored or replaced. ${AFTER_RESTORE}`;
+    const text = `no voter lists this observer: it was removed, or the cluster was restored or replaced. ${AFTER_RESTORE}`;
     member.fail(new Error(text));
   }
 
