@@ -45,7 +45,7 @@ function axisOf(ticks: number[], from: number, to: number, scale = (value: numbe
 }
 
 function linearAxis(values: readonly number[], from: number, to: number): Axis {
-  const highest = Math.max(...values);
+  const highest = Math.max(0, ...values) || 1;
   const step = ROUND_NUMBERS.find((it) => it * LINEAR_TICKS_MAX >= highest) ?? highest;
   const ticks = Array.from({ length: Math.ceil(highest / step) + 1 }, (_, at) => at * step);
   return axisOf(ticks, from, to);

@@ -194,6 +194,9 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   if (against.length > 1 && (part === "faults" || part === "pairs")) {
     throw new Error(`${part} have one reference: give --against once`);
   }
+  if (values["update-docs"] && part === "day" && against[0] !== "etcd") {
+    throw new Error("day --update-docs publishes its first reference: begin --against with etcd");
+  }
   if (part !== "faults" && (values.redirect || values.baseline !== undefined)) {
     throw new Error("--redirect and --baseline are only for faults");
   }
