@@ -53,6 +53,8 @@ export interface RaftConfig {
   readonly readerConfirms?: boolean;
   /** A follower commits by itself if it is a quorum with the leader, and both have this option. */
   readonly followerCommit?: boolean;
+  /** Committed entries are given out for applying before they are stored; see `RawNode.reportBacklog`. */
+  readonly earlyApply?: boolean;
   readonly logger?: RaftLogger;
   /** A follower drops proposals instead of forwarding them to the leader. */
   readonly disableProposalForwarding?: boolean;
@@ -81,6 +83,7 @@ export function resolveConfig(config: RaftConfig): ResolvedConfig {
     readOnlyOption: "safe",
     readerConfirms: false,
     followerCommit: false,
+    earlyApply: false,
     logger: silentRaftLogger,
     disableProposalForwarding: false,
     disableConfChangeValidation: false,

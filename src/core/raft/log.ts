@@ -199,7 +199,7 @@ export class RaftLog {
       this.#applyingBytes >= this.#maxApplyingBytes || index < this.#appliableTo(allowUnstable);
   }
 
-  /** The last position that may be applied. Unstable ones only if the caller stores them first. */
+  /** The last position that may be applied. Unstable ones only if the caller stores them before their effects. */
   #appliableTo(allowUnstable: boolean): number {
     return allowUnstable ? this.#committed : Math.min(this.#committed, this.unstable.offset - 1);
   }

@@ -29,6 +29,9 @@ export interface ReadState {
  */
 export type CampaignHold = "none" | "late" | "never";
 
+/** How much waits for storage. At "full", a member behaves as without the option `earlyApply`. */
+export type BacklogLevel = "none" | "some" | "full";
+
 const VOTE_TYPES = new MessageTypeSet([T.MsgVote, T.MsgVoteResp, T.MsgPreVote, T.MsgPreVoteResp]);
 
 /** Promises: to be sent only when the log and the hard state they rest on are stored. */
@@ -69,6 +72,8 @@ export class Raft {
   uncommittedBytes = 0;
   /** The last entry that the leader of this term has announced as stored; see `follower-commit.ts`. */
   leaderStored = 0;
+  /** Always "full" without the option `earlyApply`. */
+  backlog: BacklogLevel = "full";
 
   /** Ticks since the last election timeout, or (follower) since the leader's last message. */
   electionElapsed = 0;

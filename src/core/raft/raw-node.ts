@@ -10,7 +10,7 @@ import { onMemberGone } from "./early-election.ts";
 import { isRefusal, type ProposeResult, type StepResult } from "./errors.ts";
 import { commitBound, offerOf } from "./follower-commit.ts";
 import { proposalEntries, proposeData, splitBySize } from "./proposals.ts";
-import { type CampaignHold, Raft } from "./raft.ts";
+import { type BacklogLevel, type CampaignHold, Raft } from "./raft.ts";
 import { type Ready, type SoftState, selfResponses, storageAppend, storageApply } from "./ready.ts";
 import { type BasicStatus, basicStatus, type Status, status } from "./status.ts";
 import { step } from "./step.ts";
@@ -141,6 +141,22 @@ export class RawNode {
     this.#raft.campaignHold = hold;
   }
 
+  get hasEarlyApply(): boolean {
+    return this.#raft.config.earlyApply;
+  }
+
+  /**
+   * Only with `earlyApply`. Unless the backlog is "full", entries are applied before they are stored,
+   * and the caller must not make their effects durable until then.
+   */
+  reportBacklog(level: BacklogLevel): void {
+    this.#raft.backlog = level;
+  }
+
+  get #appliesUnstable(): boolean {
+    return !this.#raft.config.asyncStorageWrites || this.#raft.backlog !== "full";
+  }
+
   get hasFollowerCommit(): boolean {
     return this.#raft.config.followerCommit;
   }
@@ -267,7 +283,7 @@ export class RawNode {
       raft.readStates.length > 0 ||
       log.unstable.hasNextEntries() ||
       log.unstable.nextSnapshot() !== undefined ||
-      log.hasNextCommitted(!raft.config.asyncStorageWrites) ||
+      log.hasNextCommitted(this.#appliesUnstable) ||
       this.#isSoftStateChanged() ||
       this.#isHardStateChanged()
     );
@@ -305,7 +321,7 @@ export class RawNode {
       hardState !== undefined &&
       (hardState.term !== this.#hardState.term || hardState.vote !== this.#hardState.vote);
     const snapshot = raft.log.unstable.nextSnapshot();
-    const committedEntries = raft.log.nextCommitted(!asyncStorageWrites);
+    const committedEntries = raft.log.nextCommitted(this.#appliesUnstable);
     return {
       hardState,
       entries,
@@ -356,7 +372,7 @@ export class RawNode {
     const last = ready.committedEntries.at(-1);
     if (last === undefined) return;
     const bytes = entriesSize(ready.committedEntries);
-    raft.log.acceptApplying(last.index, bytes, !raft.config.asyncStorageWrites);
+    raft.log.acceptApplying(last.index, bytes, this.#appliesUnstable);
   }
 
   /** Synchronous mode: the work of the last `ready` is done. */

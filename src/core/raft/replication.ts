@@ -103,7 +103,9 @@ export function broadcastCommit(raft: Raft): void {
     const progress = raft.tracker.get(id);
     if (id === raft.id || progress === undefined) continue;
     const needsIt = !progress.commitsByItself || progress.canBumpCommit(raft.log.committed);
-    maybeSendAppend(raft, id, needsIt);
+    // By itself, the slower follower would commit only after its own sync.
+    const appliesEarly = raft.config.earlyApply && progress.match < raft.log.committed;
+    maybeSendAppend(raft, id, needsIt || appliesEarly);
   }
 }
 

@@ -8,6 +8,16 @@ export const PENDING_PROPOSAL_BYTES_MAX = 256 * 1024 * 1024;
 export const PENDING_READS_MAX = 100_000;
 /** Appends that wait for the WAL; a follower drops further ones, and the leader sends them again. */
 export const PENDING_APPENDS_MAX = 10_000;
+/**
+ * With early apply, the appends that wait for the WAL may take this share of `logBytesMax`, in place of
+ * `PENDING_APPENDS_MAX`. From there on, the member behaves as without early apply.
+ */
+export const WAL_BACKLOG_LOG_SHARE = 1 / 4;
+/**
+ * With early apply, one write to the WAL ends with the append that reaches this size, because the write
+ * copies its entries. It is what a leader sends without an acknowledgement, so a slow disk loses no throughput.
+ */
+export const WAL_BATCH_BYTES = 8 * 1024 * 1024;
 /** How many committed entries may be unapplied before proposals are refused (etcd's value). */
 export const APPLY_GAP_MAX = 5000;
 /**

@@ -41,7 +41,7 @@ export class WalTail {
 
   /**
    * The next consecutive entries up to `appliedIndex`, of about `bytesMax` at most. The member must
-   * have applied that entry before this call: then its last version in the WAL is the committed one.
+   * have applied and stored that entry before this call: then its last version in the WAL is the committed one.
    */
   read(appliedIndex: number, bytesMax: number): Entry[] {
     const wantsMore = (): boolean => this.#next <= appliedIndex && this.#committedBytes < bytesMax;

@@ -64,7 +64,7 @@ export class BackupJobs {
       continuesBucket: bucket && ((timeline) => bucket.continues(timeline)),
       position: () => positionOf(parts),
       ownTag: parts.config.isObserver ? parts.random.intBelow(2 ** 32) : undefined,
-      firstRequestTag: () => volume.firstRequestTag(backend.boundary.consistentIndex),
+      firstRequestTag: () => volume.firstRequestTag(parts.engines.replica.storedIndex),
       changed: () => this.#archive?.writeNow(),
     });
   }
@@ -81,7 +81,8 @@ export class BackupJobs {
       send: (request) => this.#volume.archive(request),
       appliedIndex: () => backend.boundary.consistentIndex,
       revision: () => engines.store.currentRevision,
-      lastIndexAllowed: () => (this.#timeline.checked === undefined ? unchecked : Infinity),
+      lastIndexAllowed: () =>
+        this.#timeline.checked === undefined ? unchecked : engines.replica.durableIndexMax,
       timelineChecked: () => this.#timeline.idle(),
       responded: (hasNewSegments) => this.#bucket?.checkSegments(hasNewSegments),
       otherMemberIds: () => otherMemberIds(this.#parts),
@@ -160,12 +161,15 @@ async function askPeers<T>(
   return responses.filter((response) => response !== undefined);
 }
 
-/** Undefined without a quorum. */
-export function readLinearizably(parts: Parts) {
-  return new Promise<Position | undefined>((resolve) => {
+/** Undefined without a quorum, or with a stalled WAL: callers read the WAL up to this position. */
+export async function readLinearizably(parts: Parts): Promise<Position | undefined> {
+  const { member, config } = parts;
+  const position = await new Promise<Position | undefined>((resolve) => {
     const serve = (): void => resolve(positionOf(parts));
-    parts.member.loop.read({ serve, unserved: () => resolve(undefined) });
+    member.loop.read({ serve, unserved: () => resolve(undefined) });
   });
+  const isStored = position && (await member.whenStored(position.index, config.requestTimeoutMs));
+  return isStored ? position : undefined;
 }
 
 function positionOf({ backend, engines }: Parts): Position {

@@ -21,7 +21,7 @@ export interface ArchiveOptions {
   readonly send: (request: ArchiveRequest) => Promise<ArchiveResponse>;
   readonly appliedIndex: () => number;
   readonly revision: () => number;
-  /** Later entries wait, because the timeline that they belong to is not known yet. */
+  /** Later entries wait, because their timeline is not known yet, or the WAL does not have them yet. */
   readonly lastIndexAllowed: () => number;
   /** Resolves when no check of the timeline is running. */
   readonly timelineChecked: () => Promise<void>;

@@ -159,6 +159,7 @@ function readClustering(settings: Settings) {
     electsEarly: settings.bool("early-election"),
     repeatsLostWrites: settings.bool("repeat-lost-writes"),
     followerCommit: settings.bool("follower-commit"),
+    earlyApply: settings.bool("early-apply"),
     redirectsClients: settings.bool("redirect-clients"),
     forceNewCluster: settings.bool("force-new-cluster"),
     isObserver: settings.bool("observer"),

@@ -3,7 +3,7 @@
 import type { Clock } from "../../base/contracts/clock.ts";
 import { failpoint } from "../../base/failpoint.ts";
 import type { Entry, HardState } from "../../core/raft/index.ts";
-import type { AppendEffect } from "../../core/replica/index.ts";
+import { type AppendEffect, appendBytes } from "../../core/replica/index.ts";
 import type { Committed, Wal } from "../../core/wal/index.ts";
 
 /**
@@ -39,6 +39,7 @@ export class LogWriter {
   readonly #done: (append: AppendEffect) => void;
   readonly #wake: () => void;
   readonly #failed: (error: unknown) => void;
+  readonly #batchBytes: number | undefined;
   #gathered: AppendEffect[] = [];
   #syncing = false;
   #running: Promise<void> | undefined;
@@ -68,7 +69,10 @@ export class LogWriter {
     done: (append: AppendEffect) => void;
     wake: () => void;
     failed: (error: unknown) => void;
+    /** A batch ends with the append that reaches this size. By default, it has all collected appends. */
+    batchBytes?: number | undefined;
   }) {
+    this.#batchBytes = options.batchBytes;
     this.#wal = options.wal;
     this.#clock = options.clock;
     this.#observer = options.observer;
@@ -85,6 +89,14 @@ export class LogWriter {
   async settle(): Promise<void> {
     await this.#running?.catch(() => {});
     if (!this.#dead) this.#writeCommitIndex();
+  }
+
+  /** After the loop has stopped, writes the collected appends for as long as more are needed. */
+  async drain(needsMore: () => boolean): Promise<void> {
+    while (!this.#dead && needsMore() && (this.#syncing || this.#gathered.length > 0)) {
+      this.flush();
+      await this.#running?.catch(() => {});
+    }
   }
 
   /** For how long the disk has not responded, in milliseconds; 0 while it is idle. */
@@ -142,7 +154,14 @@ export class LogWriter {
 
   /** The appends to write together. A snapshot restarts the log, so its append is written alone. */
   #takeBatch(): AppendEffect[] {
-    const at = this.#gathered.findIndex(({ snapshot }) => snapshot !== undefined);
+    let leftBytes = this.#batchBytes;
+    const at = this.#gathered.findIndex(({ snapshot, entries }) => {
+      if (snapshot !== undefined) return true;
+      if (leftBytes === undefined) return false;
+      const isBeyond = leftBytes <= 0;
+      leftBytes -= appendBytes(entries);
+      return isBeyond;
+    });
     if (at >= 0) return this.#gathered.splice(0, Math.max(at, 1));
     const batch = this.#gathered;
     this.#gathered = [];

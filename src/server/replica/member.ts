@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
-import { pause, type Timers } from "../../base/contracts/timers.ts";
+import { pause, settlesWithin, type Timers } from "../../base/contracts/timers.ts";
 import { durationText } from "../../base/duration-text.ts";
 import { failpoint } from "../../base/failpoint.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -15,7 +15,7 @@ import {
 } from "../../core/backend/index.ts";
 import type { ClusterMembership } from "../../core/membership/index.ts";
 import { EntryType, type MemoryStorage, type Snapshot } from "../../core/raft/index.ts";
-import type { AppendEffect } from "../../core/replica/index.ts";
+import { type AppendEffect, WAL_BATCH_BYTES } from "../../core/replica/index.ts";
 import type { Wal } from "../../core/wal/index.ts";
 import type { BackendTuning } from "../config/index.ts";
 import type { BackendQuota } from "./backend-quota.ts";
@@ -34,6 +34,7 @@ import { publishAttributes } from "./publish.ts";
 import { QuotaGate } from "./quota-gate.ts";
 import { LOG_BYTES_MAX, type SnapshotDependencies, SnapshotWork } from "./snapshot-work.ts";
 import { StoreWriter } from "./store-writer.ts";
+import { WalBarrier } from "./wal-barrier.ts";
 
 const CALLER = "replica/member.ts";
 /** Between two attempts to publish the member's attributes. */
@@ -106,6 +107,7 @@ export class Member {
   readonly diskStall: DiskStall;
   readonly #dependencies: MemberDependencies;
   readonly #log: LogWriter;
+  readonly #barrier: WalBarrier;
   readonly #store: StoreWriter;
   readonly #compaction: CompactionWork;
   readonly #snapshots: SnapshotWork;
@@ -141,19 +143,11 @@ export class Member {
       },
       wake: () => this.loop.wake(),
       failed,
+      batchBytes: replica.hasEarlyApply ? WAL_BATCH_BYTES : undefined,
     });
     this.diskStall = new DiskStall(this.#log, this.loop, clock, logger);
-    const afterCommit = (): void => this.loop.wake();
-    const { pace } = options;
-    this.#store = new StoreWriter({
-      backend,
-      clock,
-      timers,
-      observer,
-      failed,
-      afterCommit,
-      pace,
-    });
+    this.#barrier = new WalBarrier(replica, clock);
+    this.#store = this.#createStoreWriter();
     const commit = (): Promise<boolean> => this.#store.commit();
     this.background = new BackgroundScheduler({
       clock,
@@ -185,6 +179,20 @@ export class Member {
         lastIndex: state.snapshotIndex,
       },
     );
+  }
+
+  #createStoreWriter(): StoreWriter {
+    const { options, backend, clock, timers, observer } = this.#dependencies;
+    return new StoreWriter({
+      backend,
+      barrier: this.#barrier,
+      clock,
+      timers,
+      observer,
+      failed: (error) => this.fail(error),
+      afterCommit: () => this.loop.wake(),
+      pace: options.pace,
+    });
   }
 
   /** Registers compactions and flushes of the index with the scheduler. */
@@ -220,6 +228,7 @@ export class Member {
       this.#held = [];
       this.#replacing = this.#replaceState(append, snapshot).catch((error) => this.fail(error));
     }
+    this.#barrier.check();
   }
 
   /** The log has confirmed a state from a leader: it replaces the current one. */
@@ -301,6 +310,21 @@ export class Member {
     if (!(await this.#store.commit())) throw new Error("store failed");
   }
 
+  /** Like `commitStore`, but resolves with false if the commit still waits for the WAL after the timeout. */
+  async commitStoreUnlessStalled(timeoutMs: number): Promise<boolean> {
+    const committed = this.commitStore();
+    while (!(await settlesWithin(this.#dependencies.timers, committed, timeoutMs)))
+      if (this.#barrier.isWaiting) return false;
+    await committed;
+    return true;
+  }
+
+  /** Resolves with true once the WAL has this applied entry; with false after the timeout, or at a stop. */
+  whenStored(index: number, timeoutMs: number): Promise<boolean> {
+    const { replica } = this.#dependencies.engines;
+    return this.loop.until(() => index <= replica.durableIndexMax, timeoutMs);
+  }
+
   /** The oldest etcd that understands the entries after the last snapshot. */
   leastVersion(): StorageVersion {
     const { storage } = this.#dependencies.state;
@@ -327,6 +351,9 @@ export class Member {
       Promise.race([this.#restoration.promise, this.loop.reelection]);
     const rest = (): Promise<void> => pause(timers, PUBLISH_PAUSE_MS);
     if (!(await publishAttributes(this.loop, name, clientUrls, failed, lost, rest))) return;
+    // The caller removes the marker of a rejoin, which must stay until the WAL has caught up.
+    const { appliedIndex } = this.loop.status();
+    while (!(await this.whenStored(appliedIndex, PUBLISH_PAUSE_MS))) if (this.#isStopped) return;
     logger.log("info", CALLER, "published local member to cluster through raft", {
       "local-member-id": state.identity.memberId.toString(16),
       "local-member-attributes": `{Name:${name} ClientURLs:[${clientUrls.join(" ")}]}`,
@@ -370,11 +397,13 @@ export class Member {
     }
   }
 
-  /** Stops; everything acknowledged is already on disk. Log and store may be closed then. */
+  /** Stops, and writes what was applied unless the member has failed. Log and store may be closed then. */
   async stop(hasDiskReserve = false): Promise<void> {
     this.#isStopped = true;
     this.loop.stop();
     this.background.stop(hasDiskReserve);
+    const { replica } = this.#dependencies.engines;
+    await this.#log.drain(() => !this.#isFailed && replica.storedIndex < replica.appliedIndex);
     await this.#log.settle();
     await this.#replacing;
     await this.#snapshots.settle();
@@ -389,6 +418,7 @@ export class Member {
     this.#isStopped = true;
     this.loop.stop();
     this.background.stop();
+    this.#barrier.close();
     this.#dependencies.failed(error instanceof Error ? error : new Error(String(error)));
   }
 }

@@ -13,11 +13,14 @@ import {
 import { MemoryDisk } from "../../core/backend/memory.ts";
 import { ownPace } from "../config/testing/own-pace.ts";
 import { StoreWriter } from "./store-writer.ts";
+import { WalBarrier } from "./wal-barrier.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
 class Bench {
   readonly backend: Backend;
+  readonly replica = { durableIndexMax: Number.POSITIVE_INFINITY };
+  readonly barrier: WalBarrier;
   readonly writer: StoreWriter;
   readonly timers = new ManualTimers();
   readonly failures: unknown[] = [];
@@ -35,8 +38,10 @@ class Bench {
       if (this.isBroken) throw new Error("disk gone");
     };
     this.backend = openMemoryBackend(new MemoryDisk(), { beforeWrite });
+    this.barrier = new WalBarrier(this.replica, clock);
     this.writer = new StoreWriter({
       backend: this.backend,
+      barrier: this.barrier,
       clock,
       timers: this.timers,
       observer: { committed: (ms) => this.durations.push(ms) },

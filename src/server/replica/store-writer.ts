@@ -10,9 +10,10 @@ import {
   SLOWEST_BYTES_PER_MS,
 } from "../../core/backend/index.ts";
 import type { BackendTuning } from "../config/index.ts";
+import type { WalBarrier } from "./wal-barrier.ts";
 
 export interface StoreWriterObserver {
-  /** One commit of the backend took this long. */
+  /** One commit of the backend took this long, without its wait for the WAL. */
   committed(durationMs: number): void;
 }
 
@@ -22,6 +23,7 @@ export interface StoreWriterObserver {
  */
 export class StoreWriter {
   readonly #backend: Backend;
+  readonly #barrier: WalBarrier;
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #observer: StoreWriterObserver;
@@ -40,6 +42,7 @@ export class StoreWriter {
 
   constructor(options: {
     backend: Backend;
+    barrier: WalBarrier;
     clock: Clock;
     timers: Timers;
     observer: StoreWriterObserver;
@@ -52,6 +55,8 @@ export class StoreWriter {
     this.#busyPauseMs = commitMs || BUSY_COMMIT_PAUSE_MS;
     this.#operationsMax = commitOperations || Number.POSITIVE_INFINITY;
     this.#backend = options.backend;
+    this.#barrier = options.barrier;
+    this.#backend.setCommitBarrier(({ consistentIndex }) => this.#barrier.pass(consistentIndex));
     this.#clock = options.clock;
     this.#timers = options.timers;
     this.#observer = options.observer;
@@ -62,7 +67,8 @@ export class StoreWriter {
   /** For how long a commit has been overdue, in milliseconds. Call it with every tick. */
   measureWait(): number {
     const write = this.#backend.pendingWrite;
-    if (write === undefined) return 0;
+    // A wait for the WAL is reported as that of the WAL.
+    if (write === undefined || this.#barrier.isWaiting) return 0;
     const nowMs = this.#clock.monotonicMs();
     if (this.#pendingWrite?.step !== write.step) this.#pendingWrite = { ...write, seenMs: nowMs };
     return Math.max(nowMs - this.#pendingWrite.seenMs - write.bytes / SLOWEST_BYTES_PER_MS, 0);
@@ -114,10 +120,12 @@ export class StoreWriter {
 
   async #run(): Promise<void> {
     const startMs = this.#clock.monotonicMs();
+    const waitedBeforeMs = this.#barrier.waitedMs;
     try {
       await this.#backend.commit();
       this.#committedAtMs = this.#clock.monotonicMs();
-      this.#observer.committed(this.#committedAtMs - startMs);
+      const waitedMs = this.#barrier.waitedMs - waitedBeforeMs;
+      this.#observer.committed(this.#committedAtMs - startMs - waitedMs);
       this.#running = undefined;
       this.#afterCommit();
     } catch (error) {

@@ -10,6 +10,7 @@ import {
   type BackendOptions,
   type BitCorrection,
   type Boundary,
+  type CommitBarrier,
   type CountedPiece,
   DefragmentError,
   type Existence,
@@ -253,6 +254,10 @@ export class BufferedBackend implements Backend {
 
   holdCommits(): void {
     this.#committer.beginPartialEntry();
+  }
+
+  setCommitBarrier(barrier: CommitBarrier): void {
+    this.#committer.barrier = barrier;
   }
 
   get boundary(): Boundary {

@@ -12,7 +12,13 @@
 import { META_KEYS } from "../../../api/storage-schema.ts";
 import { errorText } from "../../../base/error-text.ts";
 import { failpoint } from "../../../base/failpoint.ts";
-import { type Backend, BackendError, type Boundary, type IndexUrgency } from "../backend.ts";
+import {
+  type Backend,
+  BackendError,
+  type Boundary,
+  type CommitBarrier,
+  type IndexUrgency,
+} from "../backend.ts";
 import type { WritePace } from "../background-scheduler.ts";
 import type { BaseStore } from "../base-store.ts";
 import type { FileUsage } from "../file-bound.ts";
@@ -111,6 +117,7 @@ export class Committer {
   contents: StoreContents;
   bufferBytesMax = BUFFER_BYTES_MAX;
   indexPace = UNPACED;
+  barrier: CommitBarrier | undefined;
   failure: BackendError | undefined;
   readonly #buffer: Pick<Backend, "put">;
   readonly #indexOperations: number;
@@ -276,6 +283,11 @@ export class Committer {
     const index = takesIndex ? this.#freezeIndex() : undefined;
     const rows = contents.rows.freeze();
     try {
+      const waiting = this.barrier?.(boundary);
+      if (waiting !== undefined) {
+        await waiting;
+        if (this.failure !== undefined) throw this.failure;
+      }
       await contents.base.write(rows.log);
       this.#transactions++;
       contents.rows.release();

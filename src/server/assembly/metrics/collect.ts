@@ -59,6 +59,10 @@ function collectRaft(registry: MetricRegistry, { engines, loop, state }: Counted
   // These two are indexes, as in etcd.
   registry.collect("etcd_server_proposals_committed_total", () => replica.status.commit);
   registry.collect("etcd_server_proposals_applied_total", () => replica.appliedIndex);
+  registry.collect("etcdx_wal_backlog_bytes", () => replica.walBacklog.bytes);
+  registry.collect("etcdx_wal_backlog_limit_bytes", () =>
+    replica.hasEarlyApply ? replica.walBacklog.bytesMax : 0,
+  );
   registry.collect("etcd_server_proposals_pending", () => replica.pendingProposals);
   registry.collect("etcd_server_proposals_failed_total", () => replica.counters().proposalsFailed);
   registry.collect("etcd_server_slow_read_indexes_total", () => replica.counters().slowReadIndexes);

@@ -11,7 +11,7 @@ const CHUNK_BYTES = 512 * 1024;
 /** Replaces `CHUNK_BYTES` for a page snapshot, which needs less work. */
 const PAGES_CHUNK_BYTES = 1024 * 1024;
 
-/** Exports the store of a running member, by default as a database of etcd. */
+/** Exports the store of a running member, by default as a database of etcd, once `commit` has resolved. */
 export function storeExporter(
   paths: DataPaths,
   member: Member,
@@ -19,9 +19,10 @@ export function storeExporter(
 ): (
   form?: ExportForm,
   recipients?: readonly string[],
+  commit?: () => Promise<void>,
 ) => Promise<StateStream & { readonly revision: number }> {
-  return async (wanted = "database", recipients = []) => {
-    await member.commitStore();
+  return async (wanted = "database", recipients = [], commit = () => member.commitStore()) => {
+    await commit();
     // The receiver of a database builds its own index; this one may not have been checked yet.
     const form = backend.hasAllChecksums ? wanted : "database";
     const chunkBytes = form === "pages" ? PAGES_CHUNK_BYTES : CHUNK_BYTES;
