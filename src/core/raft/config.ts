@@ -53,7 +53,7 @@ export interface RaftConfig {
   readonly readerConfirms?: boolean;
   /** A follower commits by itself if it is a quorum with the leader, and both have this option. */
   readonly followerCommit?: boolean;
-  /** Committed entries are given out for applying before they are stored; see `RawNode.reportBacklog`. */
+  /** Committed entries are given out for applying before they are stored; see `receipts.ts`. */
   readonly earlyApply?: boolean;
   readonly logger?: RaftLogger;
   /** A follower drops proposals instead of forwarding them to the leader. */

@@ -6,8 +6,10 @@ import { restoreConfiguration } from "./configuration.ts";
 import { describeConfState, hex } from "./describe.ts";
 import { offerOf, readAnnouncement } from "./follower-commit.ts";
 import type { Raft } from "./raft.ts";
+import { addReceipt, recordAppend, withoutCommitted } from "./receipts.ts";
 import {
   createMessage,
+  draftMessage,
   type Message,
   type Snapshot,
   type SnapshotMetadata,
@@ -15,7 +17,7 @@ import {
 } from "./types.ts";
 
 export function handleAppend(raft: Raft, message: Message): void {
-  const { from: to, index, logTerm, entries, commit } = message;
+  const { from: to, index, logTerm, entries, commit } = withoutCommitted(raft, message);
   if (index < raft.log.committed) {
     // Committed entries cannot conflict: the leader only does not know how long this log is.
     acknowledge(raft, to, raft.log.committed);
@@ -29,6 +31,7 @@ export function handleAppend(raft: Raft, message: Message): void {
 
 function acknowledge(raft: Raft, to: bigint, index: number): void {
   raft.send(createMessage({ type: T.MsgAppResp, to, index, rejectHint: offerOf(raft) }));
+  recordAppend(raft, index);
 }
 
 /**
@@ -51,11 +54,16 @@ function rejectAppend(raft: Raft, { from: to, index, logTerm }: Message): void {
       logTerm: hint.term,
     }),
   );
+  recordAppend(raft, undefined);
 }
 
-export function handleHeartbeat(raft: Raft, { from: to, commit, context }: Message): void {
+export function handleHeartbeat(raft: Raft, heartbeat: Message): void {
+  const { from: to, commit, context } = heartbeat;
   raft.log.commitTo(commit);
-  raft.send(createMessage({ type: T.MsgHeartbeatResp, to, context }));
+  const response = draftMessage(T.MsgHeartbeatResp, to);
+  response.context = context;
+  addReceipt(raft, heartbeat, response);
+  raft.send(response);
 }
 
 export function handleSnapshot(raft: Raft, { from: to, snapshot }: Message): void {

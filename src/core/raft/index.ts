@@ -11,7 +11,7 @@
  *
  * Files: `raw-node` is the interface; `step` compares terms and passes messages to `step-follower`,
  * `step-candidate` or `step-leader`; `election`, `early-election`, `replication`, `follow`,
- * `follower-commit`, `proposals`, `read-index`, `transfer` and `configuration` hold the actions;
+ * `follower-commit`, `receipts`, `proposals`, `read-index`, `transfer` and `configuration` hold the actions;
  * `raft` is the state. `log` is the log over `storage` (stable) and `log-unstable`. `tracker` is a
  * leader's knowledge of the others, `quorum` counts majorities, `confchange` has the rules of
  * configuration changes.

@@ -74,6 +74,11 @@ export class Raft {
   leaderStored = 0;
   /** Always "full" without the option `earlyApply`. */
   backlog: BacklogLevel = "full";
+  /** The highest end of an append that this follower has accepted from the leader; see `receipts.ts`. */
+  acceptedIndex = 0;
+  lastAppend: "none" | "accepted" | "rejected" = "none";
+  /** By the last heartbeat of any term, so that a stalled member does not fall silent in an election. */
+  leaderReadsReceipts = true;
 
   /** Ticks since the last election timeout, or (follower) since the leader's last message. */
   electionElapsed = 0;
@@ -168,6 +173,8 @@ export class Raft {
     this.pendingConfIndex = 0;
     this.uncommittedBytes = 0;
     this.leaderStored = 0;
+    this.acceptedIndex = 0;
+    this.lastAppend = "none";
     this.readOnly = new ReadOnlyQueue();
     this.postponedReads = [];
     this.heldReads = [];

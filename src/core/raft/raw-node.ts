@@ -12,6 +12,7 @@ import { commitBound, offerOf } from "./follower-commit.ts";
 import { proposalEntries, proposeData, splitBySize } from "./proposals.ts";
 import { type BacklogLevel, type CampaignHold, Raft } from "./raft.ts";
 import { type Ready, type SoftState, selfResponses, storageAppend, storageApply } from "./ready.ts";
+import { runsAhead } from "./receipts.ts";
 import { type BasicStatus, basicStatus, type Status, status } from "./status.ts";
 import { step } from "./step.ts";
 import { entriesSize } from "./storage.ts";
@@ -151,6 +152,11 @@ export class RawNode {
    */
   reportBacklog(level: BacklogLevel): void {
     this.#raft.backlog = level;
+  }
+
+  /** Whether this member gets and applies entries however long its storage takes. */
+  get runsAhead(): boolean {
+    return runsAhead(this.#raft);
   }
 
   get #appliesUnstable(): boolean {

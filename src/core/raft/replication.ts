@@ -9,6 +9,7 @@ import { isRefusal } from "./errors.ts";
 import { announcementFor } from "./follower-commit.ts";
 import type { Raft } from "./raft.ts";
 import { encodeReadNumber } from "./read-only-queue.ts";
+import { requestReceipt } from "./receipts.ts";
 import { payloadSize } from "./storage.ts";
 import type { Progress } from "./tracker/progress.ts";
 import {
@@ -196,7 +197,9 @@ export function broadcastHeartbeat(raft: Raft): void {
     const progress = raft.tracker.get(to);
     if (to === raft.id || progress === undefined) continue;
     const commit = commitKnownBy(raft, progress);
-    raft.send(createMessage({ type: T.MsgHeartbeat, to, commit, context }));
+    const heartbeat = createMessage({ type: T.MsgHeartbeat, to, commit, context });
+    requestReceipt(raft, heartbeat, progress);
+    raft.send(heartbeat);
     progress.sentCommit(commit);
   }
 }

@@ -6,6 +6,7 @@ import { announceStored, readOffer } from "./follower-commit.ts";
 import { proposeEntries } from "./proposals.ts";
 import type { Raft } from "./raft.ts";
 import { confirmReads, leaderReadIndex, releasePostponedReads } from "./read-index.ts";
+import { type AppendReceipt, readReceipt } from "./receipts.ts";
 import {
   broadcastCommit,
   broadcastHeartbeat,
@@ -141,12 +142,21 @@ function advanceState(raft: Raft, { from, index }: Message, progress: Progress):
 function onHeartbeatResponse(raft: Raft, message: Message, progress: Progress): void {
   progress.recentActive = true;
   progress.appendPaused = false;
-  // A follower that answers but lacks entries may have lost an append; a probed one has to
-  // acknowledge one before replication continues.
-  if (progress.match < raft.log.lastIndex() || progress.state === "probe") {
+  const receipt = readReceipt(raft, message, progress);
+  if (receipt !== undefined) {
+    sendAfterReceipt(raft, message.from, receipt);
+  } else if (progress.match < raft.log.lastIndex() || progress.state === "probe") {
+    // A follower that answers but lacks entries may have lost an append; a probed one has to
+    // acknowledge one before replication continues.
     sendAppend(raft, message.from);
   }
   if (message.context !== undefined) confirmReads(raft, message.from, message.context);
+}
+
+/** A follower that lacks nothing gets no append, since even an empty one adds to its backlog. */
+function sendAfterReceipt(raft: Raft, to: bigint, { index, commit, hasGap }: AppendReceipt): void {
+  if (hasGap || index < raft.log.lastIndex() || commit < raft.log.committed) sendAppend(raft, to);
+  while (maybeSendAppend(raft, to, false));
 }
 
 function onSnapshotStatus(raft: Raft, message: Message, progress: Progress): void {

@@ -107,7 +107,7 @@ export class ServingTracker {
     const oldCommit = this.#commits.shift() ?? 0;
     // If the quorum's disks are slow too, one write can put a follower that far behind.
     if (this.#stalls.quorumWaitMs > 0) return;
-    for (const [id, { match }] of progress) if (match < oldCommit) this.#lagging.add(id);
+    for (const [id, { delivered }] of progress) if (delivered < oldCommit) this.#lagging.add(id);
   }
 
   /** Call this after each iteration. While the member serves, it decides only once per tick. */
@@ -129,7 +129,7 @@ export class ServingTracker {
       aloneMs: since(Math.max(ticks.confirmed, ticks.election, quorumTick)),
       report: this.#report.kind,
       reportMs: since(this.#report.tick) - since(ticks.confirmed),
-      diskMs: this.#stalls.appendWaitMs,
+      diskMs: this.#stalls.blockedMs,
       usualDiskMs: this.#disk.usualMs,
       recoveredMs: since(ticks.faulty),
       quorumWaitMs: this.#stalls.quorumWaitMs,

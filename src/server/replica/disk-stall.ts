@@ -33,7 +33,11 @@ const TEXTS: Readonly<Record<StallCause, Record<"began" | "effect" | "ended", st
   },
 };
 
+const EFFECT_WHILE_AHEAD =
+  "requests are served until the WAL backlog reaches its limit, but this member does not count for the quorum";
+
 interface StallSource {
+  readonly runsAhead: boolean;
   readonly stall: Stall | undefined;
   readonly isUnhealthy: boolean;
   readonly servingState: ServingState;
@@ -101,8 +105,9 @@ export class DiskStall {
     if (stall?.cause === logged?.cause) return;
     const nowMs = this.#clock.monotonicMs();
     if (stall !== undefined) {
+      const isAhead = stall.cause === "wal" && this.#replica.runsAhead;
       this.#logger.log("warn", CALLER, this.#describe(stall), {
-        effect: TEXTS[stall.cause].effect,
+        effect: isAhead ? EFFECT_WHILE_AHEAD : TEXTS[stall.cause].effect,
         fix: "check the disk of the data directory, and what else writes to it",
       });
     } else if (logged !== undefined) {

@@ -19,13 +19,14 @@ class Bench {
   reads = 0;
   #index = 0;
 
-  constructor() {
+  constructor(batchBytes?: number) {
     this.disk.makeDirectory("/m");
     this.wal = Wal.create(this.disk, "/m/wal", Uint8Array.of(8, 1, 16, 1), {
       segmentBytes: 1 << 16,
     });
     this.log = new LogWriter({
       wal: this.wal,
+      batchBytes,
       clock: this.clock,
       observer: { wrote: () => {}, synced: () => {} },
       reads: () => this.reads,
@@ -164,4 +165,17 @@ test("a failed sync aside is reported once, and its batch never", async () => {
   await bench.log.settle();
   expect(bench.failures).toHaveLength(1);
   expect(bench.done).toEqual([]);
+});
+
+test.each([
+  [undefined, [1, 11, 21]],
+  [5000, [1, 11]],
+  [1, [1]],
+])("with batches of %s bytes, the first write has the appends %j", async (batchBytes, done) => {
+  const bench = new Bench(batchBytes);
+  for (let count = 0; count < 3; count++) bench.append(10);
+  await bench.log.drain(() => bench.done.length === 0);
+  expect(bench.done).toEqual(done);
+  await bench.log.drain(() => true);
+  expect(bench.done).toEqual([1, 11, 21]);
 });

@@ -145,7 +145,7 @@ export class Member {
       failed,
       batchBytes: replica.hasEarlyApply ? WAL_BATCH_BYTES : undefined,
     });
-    this.diskStall = new DiskStall(this.#log, this.loop, clock, logger);
+    this.diskStall = new DiskStall(this.#log, replica, clock, logger);
     this.#barrier = new WalBarrier(replica, clock);
     this.#store = this.#createStoreWriter();
     const commit = (): Promise<boolean> => this.#store.commit();

@@ -175,3 +175,26 @@ test("a commit is overdue after the time that its size needs on a slow disk", as
   await committed;
   expect(bench.writer.measureWait()).toBe(0);
 });
+
+test("a commit waits for the WAL with the rows of its start, and that wait is not the store's", async () => {
+  const clock = new SimClock();
+  const bench = new Bench(clock);
+  bench.replica.durableIndexMax = 0;
+  bench.entry(1);
+  const committed = bench.writer.commit();
+  bench.writer.measureWait();
+  bench.entry(2);
+  clock.advance(5000);
+  await settled();
+  expect([bench.backend.durable.consistentIndex, bench.writer.measureWait()]).toEqual([0, 0]);
+  bench.replica.durableIndexMax = 1;
+  bench.barrier.check();
+  expect(await committed).toBe(true);
+  expect([bench.backend.durable.consistentIndex, bench.durations]).toEqual([1, [7]]);
+
+  const last = bench.writer.commit();
+  bench.barrier.close();
+  expect(await last).toBe(false);
+  await bench.backend.close();
+  expect(bench.backend.durable.consistentIndex).toBe(1);
+});

@@ -42,6 +42,10 @@ export class Progress {
   isLearner: boolean;
   /** By its last acknowledgement; see `follower-commit.ts`. */
   commitsByItself = false;
+  /** The index of the receipt in its last response to a heartbeat, or 0; see `receipts.ts`. */
+  received = 0;
+  /** Whether that response had a receipt whose next entry the leader no longer has. */
+  isReceiptCompacted = false;
   /** The append messages in flight. Empty outside the state `replicate`. */
   readonly inflights: Inflights;
   /**
@@ -65,8 +69,15 @@ export class Progress {
     copy.pendingSnapshot = this.pendingSnapshot;
     copy.appendPaused = this.appendPaused;
     copy.commitsByItself = this.commitsByItself;
+    copy.received = this.received;
+    copy.isReceiptCompacted = this.isReceiptCompacted;
     copy.#sentCommit = this.#sentCommit;
     return copy;
+  }
+
+  /** The last entry that need not be sent again. Only `match` says that the member has stored it. */
+  get delivered(): number {
+    return Math.max(this.match, this.received);
   }
 
   #enter(state: ProgressState): void {
@@ -80,13 +91,13 @@ export class Progress {
     // A snapshot that arrived has brought the follower to its index, even without a response.
     const arrived = this.state === "snapshot" ? this.pendingSnapshot : 0;
     this.#enter("probe");
-    this.next = Math.max(this.match, arrived) + 1;
+    this.next = Math.max(this.delivered, arrived) + 1;
     this.#sentCommit = Math.min(this.#sentCommit, this.next - 1);
   }
 
   becomeReplicate(): void {
     this.#enter("replicate");
-    this.next = this.match + 1;
+    this.next = this.delivered + 1;
   }
 
   becomeSnapshot(index: number): void {
@@ -134,8 +145,8 @@ export class Progress {
    */
   maybeDecreaseTo(rejected: number, hint: number): boolean {
     if (this.state === "replicate") {
-      if (rejected <= this.match) return false;
-      this.next = this.match + 1;
+      if (rejected <= this.delivered) return false;
+      this.next = this.delivered + 1;
     } else {
       if (this.next - 1 !== rejected) return false;
       this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1);
