@@ -9,6 +9,7 @@ export type CheckName =
   | "leader completeness"
   | "commit never goes back"
   | "what was promised is on disk"
+  | "nothing durable is ahead of the WAL"
   | "acknowledged writes are on a quorum"
   | "committed entries are on a quorum"
   | "followers commit in a settled configuration"

@@ -14,6 +14,7 @@ import {
 import type { AppendEffect } from "../../src/core/replica/index.ts";
 import type { MessageRefusal } from "../../src/core/replica/peer-messages.ts";
 import { checkFoundLog, isQuorum } from "./checkers/durability.ts";
+import { checkStoredIndex } from "./checkers/early-apply.ts";
 import { ElectionChecker } from "./checkers/elections.ts";
 import { KeyHistory } from "./checkers/history.ts";
 import { checkInflights, checkLimits } from "./checkers/limits.ts";
@@ -157,6 +158,7 @@ export class Judge implements SimJudge {
     const applied = replica.appliedIndex;
     this.history.onApplied(machine.name, applied, store.currentRevision);
     checkLimits(member);
+    checkStoredIndex(member);
     if (store.hasPartialWrite) this.checkState(member);
   }
 

@@ -159,6 +159,8 @@ export class Machine implements SimMachine {
     world.transcript.note("crash", this.number, kind);
     if (member !== undefined) {
       if (member.isSyncing) world.coverage.saw("a member crashed while a sync was under way");
+      if (member.replica.appliedIndex > this.log.safeIndex && member.replica.hasEarlyApply)
+        world.coverage.saw("a member crashed ahead of its WAL");
       if (this.isIndexing) world.coverage.saw("a crash tore a commit of the index");
     }
     this.#end();

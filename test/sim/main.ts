@@ -3,6 +3,7 @@
 // npm run sim                                  one batch of 100 seeds
 // npm run sim -- --seeds 1000 --minutes 10     a longer one, from seed 1
 // npm run sim -- --seeds 1000 --jobs 2         the same in two processes
+// npm run sim -- --early-apply 100             each start has that flag with this chance, in percent
 // npm run sim -- --seed 42 --trace             one run, with all its events
 // npm run sim -- --seed 42 --faults '[…]'      the same with other faults
 //
@@ -23,6 +24,7 @@ const { values } = parseArgs({
     seeds: { type: "string" },
     minutes: { type: "string" },
     members: { type: "string" },
+    "early-apply": { type: "string" },
     jobs: { type: "string", default: "1" },
     faults: { type: "string" },
     trace: { type: "boolean", default: false },
@@ -33,9 +35,12 @@ const { values } = parseArgs({
   allowNegative: true,
 });
 
+const earlyApply = values["early-apply"];
+
 function runOptions(): Omit<SimOptions, "seed"> {
   return {
     ...(values.members === undefined ? {} : { members: Number(values.members) }),
+    ...(earlyApply === undefined ? {} : { tuning: { earlyApplyChance: Number(earlyApply) } }),
     ...(values.faults === undefined ? {} : { faults: parseFaults(values.faults) }),
   };
 }
@@ -48,7 +53,8 @@ function parseFaults(text: string): Fault[] {
 
 function describeRun(seed: number): string {
   const members = values.members === undefined ? "" : ` --members ${values.members}`;
-  return `npm run sim -- --seed ${seed}${members}`;
+  const flag = earlyApply === undefined ? "" : ` --early-apply ${earlyApply}`;
+  return `npm run sim -- --seed ${seed}${members}${flag}`;
 }
 
 async function report(result: SimResult): Promise<void> {

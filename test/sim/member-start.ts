@@ -12,8 +12,8 @@ import {
   type StateOptions,
 } from "../../src/server/bootstrap/member-state.ts";
 import { reopenMember } from "../../src/server/bootstrap/testing/reopen-member.ts";
+import { checkStored, watchCommits } from "./checkers/early-apply.ts";
 import { type OpenedMember, PATHS, type SimMachine } from "./contracts.ts";
-import { expectThat } from "./failure.ts";
 import type { MachineTimers } from "./timers.ts";
 
 /** Small segments, so that short runs fill and purge several. */
@@ -43,6 +43,7 @@ export function openMember(machine: SimMachine, timers: MachineTimers): OpenedMe
     world.coverage.saw("a member crashed between a snapshot's record and its store");
   }
   const backend = openStore(machine, timers);
+  watchCommits(machine, backend);
   if (!isNew) return reopen(machine, backend);
   return machine.isFounder ? found(machine, backend) : join(machine, backend);
 }
@@ -53,6 +54,7 @@ function delayOf({ world, stallEndMs }: SimMachine, stallMs: number): number {
 
 /** Commits take time, and the key index is committed in steps that a crash may separate. */
 function openStore(machine: SimMachine, timers: MachineTimers): Backend {
+  const { life } = machine;
   const takes = (msMax: number, delayMs = 0): Promise<void> =>
     new Promise((resolve) => {
       timers.beside(delayMs + (msMax * (1 + machine.random.intBelow(100))) / 100, resolve);
@@ -60,8 +62,8 @@ function openStore(machine: SimMachine, timers: MachineTimers): Backend {
   return openMemoryBackend(machine.store, {
     indexOperations: machine.world.tuning.indexOperations,
     beforeWrite: () => {
-      const isWhole = machine.member?.store.hasPartialWrite !== true;
-      expectThat(isWhole, "no member breaks", () => `${machine.name} commits a part of an entry`);
+      if (machine.life === life)
+        machine.guard(() => checkStored(machine, machine.log.storeIndex, "its store"));
       return takes(STORE_MS_MAX, delayOf(machine, machine.storeStallMs));
     },
     beforeIndexOperation: () => {

@@ -89,6 +89,7 @@ export class Member implements SimMember {
       checkQuorum: true,
       readerConfirms: true,
       followerCommit: random.chance(tuning.followerCommitChance),
+      earlyApply: tuning.earlyApplyChance > 0 && random.chance(tuning.earlyApplyChance),
       preVote: tuning.preVote,
       ...raftLimits,
       maxSizePerMsg: tuning.messageBytes,
@@ -259,6 +260,11 @@ export class Member implements SimMember {
   /** Transfers the leadership as before a shutdown, with peers that all connected at once. */
   handOver(): Promise<void> {
     return this.#server.handOver(() => 0, 2000);
+  }
+
+  /** Stops as after SIGTERM. The caller then ends the process. */
+  stop(): Promise<void> {
+    return this.#server.stop();
   }
 
   /** Handles a message from another member. */

@@ -59,8 +59,9 @@ async function runChild(name: string): Promise<void> {
     return;
   }
   const { simulate } = await load("world.ts");
+  const tuning = { earlyApplyChance: mutation.needsEarlyApply ? 100 : 0 };
   for (let seed = 1; seed <= Number(values.seeds); seed++) {
-    const { failure, side } = await simulate({ seed });
+    const { failure, side } = await simulate({ seed, tuning });
     if (failure === undefined || side === "beyond") continue;
     console.log(JSON.stringify({ seeds: seed, check: failure.check, seed }));
     return;

@@ -10,6 +10,8 @@ export interface Edit {
 /** A bug inserted into the server. The simulator must detect each of them. */
 export interface Mutation {
   readonly name: string;
+  /** All members run with `--early-apply`; otherwise none does. */
+  readonly needsEarlyApply?: true;
   readonly edits: readonly Edit[];
 }
 
@@ -435,6 +437,32 @@ export const MUTATIONS: readonly Mutation[] = [
         "raft.log.committed",
       ),
     ],
+  },
+  {
+    name: "early apply: commit the store without waiting for the WAL",
+    needsEarlyApply: true,
+    edits: [
+      {
+        file: "src/server/replica/wal-barrier.ts",
+        find: "if (index <= this.#replica.durableIndexMax) return undefined;",
+        replace: "return undefined;",
+      },
+    ],
+  },
+  {
+    name: "early apply: take the WAL's last index for the stored index",
+    needsEarlyApply: true,
+    edits: [replica("replica.ts", "? this.#backlog.storedCommit", "? this.#storage.lastIndex()")],
+  },
+  {
+    name: "early apply: count a receipt as an acknowledgement",
+    needsEarlyApply: true,
+    edits: [raft("receipts.ts", "progress.received = index;", "progress.maybeUpdate(index);")],
+  },
+  {
+    name: "early apply: ignore the limit of the backlog",
+    needsEarlyApply: true,
+    edits: [replica("replica.ts", "bytes >= bytesMax || ", "")],
   },
   {
     name: "keep the leadership while stalled",

@@ -21,6 +21,7 @@ export const QUIET: Omit<Tuning, "members"> = {
   preVote: true,
   switchedOffChance: 0,
   followerCommitChance: 0,
+  earlyApplyChance: 0,
   messageBytes: raftLimits.maxSizePerMsg,
   inflightMessages: raftLimits.maxInflightMsgs,
   uncommittedBytes: Number.POSITIVE_INFINITY,

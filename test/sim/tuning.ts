@@ -29,6 +29,8 @@ export interface Tuning {
   readonly switchedOffChance: number;
   /** The chance, in percent, that a member starts with `--follower-commit`. */
   readonly followerCommitChance: number;
+  /** The chance, in percent, that a member starts with `--early-apply`. */
+  readonly earlyApplyChance: number;
   readonly messageBytes: number;
   readonly inflightMessages: number;
   readonly uncommittedBytes: number;
@@ -96,7 +98,26 @@ export function drawTuning(random: SeededRandom, members: number | undefined): T
     bufferBytes: pick([20_000, 1_000_000]),
     switchedOffChance: pick([0, 0, 0, 40]),
     followerCommitChance: pick([0, 0, 70, 100]),
+    earlyApplyChance: 0,
   };
   // With fewer entries to keep, the log is short anyway.
   return tuning.catchupEntries === 100 ? { ...tuning, spareBytes: 300 } : tuning;
+}
+
+/** With this much memory for the log and the write buffer, no run reaches the limit of early apply. */
+export const AMPLE_BYTES = 100_000_000;
+
+/** Takes random numbers of its own, so that a seed has the same faults with and without the flag. */
+export function drawEarlyApply(
+  random: SeededRandom,
+  isSlow: boolean,
+  givenChance: number | undefined,
+): Partial<Tuning> {
+  const drawnChance = random.pick([0, 0, 70, 100]);
+  const earlyApplyChance = givenChance ?? drawnChance;
+  if (earlyApplyChance === 0) return {};
+  const ample = { logBytes: AMPLE_BYTES, bufferBytes: AMPLE_BYTES };
+  // A backlog of about eight appends reaches the limit.
+  const scarce = { logBytes: 40_000 };
+  return { earlyApplyChance, ...random.pick([{}, ample, isSlow ? ample : scarce]) };
 }

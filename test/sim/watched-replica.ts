@@ -5,6 +5,7 @@ import type { Entry, Message } from "../../src/core/raft/index.ts";
 import { type AppendEffect, type Effect, Replica } from "../../src/core/replica/index.ts";
 import type { ReplicaOptions } from "../../src/core/replica/replica.ts";
 import type { ReadWaiter, WaitingProposal } from "../../src/server/replica/replica-handle.ts";
+import { checkReceipts } from "./checkers/early-apply.ts";
 import type { SimMachine } from "./contracts.ts";
 import { expectThat } from "./failure.ts";
 
@@ -14,6 +15,8 @@ export class WatchedReplica extends Replica<WaitingProposal, ReadWaiter> {
   readonly #life: number;
   /** Appends that are not durable yet. */
   readonly #appends: AppendEffect[] = [];
+  /** Whether it could apply entries early after the last turn. */
+  #hasRoom = false;
 
   constructor(machine: SimMachine, options: ReplicaOptions<ReadWaiter>) {
     super(options);
@@ -32,6 +35,8 @@ export class WatchedReplica extends Replica<WaitingProposal, ReadWaiter> {
     const late = this.hasWork ? [] : super.advance();
     expectThat(late.length === 0, "due work is done", () => `${late[0]?.kind} came a turn late`);
     const { member, world } = this.#machine;
+    this.#hasRoom = this.hasEarlyApply && this.walBacklog.bytes < this.walBacklog.bytesMax;
+    if (this.hasEarlyApply && !this.#hasRoom) world.coverage.saw("a WAL backlog reached its limit");
     if (effects.length > 0 && member !== undefined) world.judge.noteCommit(member);
     return effects;
   }
@@ -49,6 +54,7 @@ export class WatchedReplica extends Replica<WaitingProposal, ReadWaiter> {
       this.#appends.push(effect);
       judge.onAppend(this.#machine, effect);
     } else if (effect.kind === "members") judge.onConfiguration(effect.index, effect.confState);
+    else if (effect.kind === "send") checkReceipts(this.#machine, effect.messages, this.#hasRoom);
     else if (effect.kind === "unread") coverage.saw("a read timed out");
     else if (effect.kind === "refusedMessage") judge.onRefused(this.#machine, effect.refusal);
   }

@@ -20,7 +20,7 @@ import { Operator } from "./operator.ts";
 import { Schedule } from "./schedule.ts";
 import { planSlowness, SLOW_SEEDS, type Slowness, slowDown, slowTuning } from "./slowness.ts";
 import { Transcript } from "./transcript.ts";
-import { drawTuning, type Tuning } from "./tuning.ts";
+import { drawEarlyApply, drawTuning, type Tuning } from "./tuning.ts";
 import { Watcher } from "./watchers.ts";
 import { Workload } from "./workload.ts";
 
@@ -111,7 +111,12 @@ export class World implements SimWorld {
     const drawn = drawTuning(this.random, options.members);
     const isSlow = options.seed % SLOW_SEEDS === 0 && !options.faults && !options.members;
     this.slowness = isSlow ? planSlowness(this.random) : undefined;
-    this.tuning = { ...(isSlow ? slowTuning(drawn) : drawn), ...options.tuning };
+    const earlyApply = drawEarlyApply(
+      new SeededRandom(~options.seed),
+      isSlow,
+      options.tuning?.earlyApplyChance,
+    );
+    this.tuning = { ...(isSlow ? slowTuning(drawn) : drawn), ...earlyApply, ...options.tuning };
     this.#faultsMs = options.faultsMs ?? FAULTS_MS;
     const beyond = this.random.intBelow(BEYOND_ONE_IN) === 0;
     const planned = planFaults(this.random, { forMs: this.#faultsMs, beyond });

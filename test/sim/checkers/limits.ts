@@ -28,7 +28,7 @@ export function checkLimits(member: SimMember): void {
   const { machine, replica, backend, state } = member;
   const { tuning } = machine.world;
   const { storage } = state;
-  const kept = replica.appliedIndex - storage.firstIndex();
+  const kept = replica.storedIndex - storage.firstIndex();
   // Compaction works in steps, and follows the entries applied in one batch.
   const keptMax = tuning.catchupEntries * 3 + 300;
   const sum = storage.lastIndex() - storage.firstIndex() + 1;

@@ -20,6 +20,8 @@ export class MemberLog {
   safeVote = 0n;
   /** The commit index in the member's current run. */
   commit = 0;
+  /** The last entry of the latest commit that the store has begun. */
+  storeIndex = 0;
   readonly #terms: number[] = [];
 
   constructor(name: string) {

@@ -6,6 +6,7 @@ import { RETRY_MS } from "../../../src/server/peers/renewal-batches.ts";
 import type { SimMachine, SimMember, SimWorld } from "../contracts.ts";
 import { expectThat, SimFailure } from "../failure.ts";
 import { HUNG_MS, type Slowness } from "../slowness.ts";
+import { AMPLE_BYTES } from "../tuning.ts";
 
 /** Election timeouts after which a slow member no longer affects the others. */
 const SETTLE_TIMEOUTS = 4;
@@ -25,7 +26,7 @@ const FIRST_LEASE = 100_000n;
 /**
  * While one part of the cluster is slow, clients of the healthy members write, read, watch and renew
  * leases. Each request must succeed within a bound, no renewed lease may end, and none of these members
- * may redirect its clients.
+ * may redirect its clients. A member that can run ahead of its slow WAL counts as healthy.
  */
 export class ProgressCheck {
   readonly #world: SimWorld;
@@ -55,10 +56,12 @@ export class ProgressCheck {
 
   /** Call this when the machines have become slow. */
   start(slow: readonly SimMachine[]): void {
-    const { schedule, machines } = this.#world;
+    const { schedule, machines, tuning } = this.#world;
     this.#slow = slow;
     this.#firstTerm = this.#term();
-    const healthy = machines.filter((each) => slow.length > 1 || !slow.includes(each));
+    const runsAhead = tuning.earlyApplyChance === 100 && tuning.logBytes === AMPLE_BYTES;
+    const allServe = slow.length > 1 || (runsAhead && this.#slowness.part === "wal");
+    const healthy = machines.filter((each) => allServe || !slow.includes(each));
     for (const { member } of healthy) {
       if (member === undefined) continue;
       this.#checkServing(member);
