@@ -7,6 +7,7 @@ import {
   cellsOf,
   formatResults,
   GROUPS,
+  type Group,
   gapToleranceSeconds,
   HEAD,
   type KubernetesObservation,
@@ -19,8 +20,8 @@ import {
   worseRowsOf,
 } from "./report.ts";
 
-/** `redirecting` is the subject with `--redirect-clients`. The `baseline` is never published. */
-export type Role = "subject" | "reference" | "redirecting" | "baseline";
+/** `redirecting` is the subject with `--redirect-clients`, `early` with `--early-apply`. The `baseline` is never published. */
+export type Role = "subject" | "reference" | "redirecting" | "early" | "baseline";
 
 export interface RowResult<Seen> {
   readonly name: string;
@@ -29,10 +30,26 @@ export interface RowResult<Seen> {
 
 export interface Results {
   readonly go: RowResult<Observation>[];
+  readonly early?: RowResult<Observation>[];
   readonly kubernetes: RowResult<KubernetesObservation>[];
 }
 
 const KUBERNETES_HEAD = ["fault", "failed, %", "watch gap, s", "failed `/readyz`, %"];
+
+const EARLY_GROUPS: readonly Group[] = ["faulty", "all", "healthy"];
+
+/** A cell is bold if the subject is worse with `--early-apply` than without. */
+function earlyRows({ early = [] }: Results, group: Group): Cells[] {
+  return early.map(({ name, outcomes }) => {
+    const servers = [outcomes.early, outcomes.subject, outcomes.reference];
+    return cellsOf({ name, outcomes: servers.filter((each) => each !== undefined) }, group);
+  });
+}
+
+function flagSummary(rows: readonly Cells[]): string {
+  if (rows.length === 0) return "Not measured yet.";
+  return `Worse with the flag than without, beyond the tolerance: ${worseRowsOf(rows)}.`;
+}
 
 /** The rows that have an outcome for each of the roles. */
 function select({ go }: Results, ...roles: readonly Role[]): CaseResult[] {
@@ -80,6 +97,11 @@ export function formatComparisons(results: Results): string {
   const sections = Object.entries(comparisons)
     .filter(([, rows]) => rows.length > 0)
     .flatMap(([title, rows]) => [`## ${title}`, formatResults(rows)]);
+  if (results.early !== undefined) {
+    sections.push("## With --early-apply / without / reference");
+    for (const group of EARLY_GROUPS)
+      sections.push(`Clients of ${group} members:`, table(HEAD, earlyRows(results, group)));
+  }
   if (results.kubernetes.length > 0) {
     sections.push(
       "## kube-apiserver: with --redirect-clients / without / reference",
@@ -96,7 +118,9 @@ export function mergeComparisons(
   order: readonly string[],
   run: string,
 ): string {
-  const names = [...results.go, ...results.kubernetes].map(({ name }) => name);
+  const names = [...results.go, ...(results.early ?? []), ...results.kubernetes].map(
+    ({ name }) => name,
+  );
   let text = mergeResults(page, select(results, "subject", "reference"), order, run, names);
   const update = (part: string, head: Cells, fresh: readonly Cells[]): Cells[] => {
     const rows = mergeRows(partOf(page, part), fresh, order);
@@ -109,8 +133,9 @@ export function mergeComparisons(
     return update(`redirect-${group}`, HEAD, fresh);
   });
   rows.push(...update("kubernetes", KUBERNETES_HEAD, results.kubernetes.map(kubernetesCells)));
-  const summary = `Worse with the flag than without, beyond the tolerance: ${worseRowsOf(rows)}.`;
-  return replacePart(text, "redirect-summary", () =>
-    rows.length > 0 ? summary : "Not measured yet.",
+  const early = EARLY_GROUPS.flatMap((group) =>
+    update(`early-${group}`, HEAD, earlyRows(results, group)),
   );
+  text = replacePart(text, "early-summary", () => flagSummary(early));
+  return replacePart(text, "redirect-summary", () => flagSummary(rows));
 }

@@ -26,6 +26,7 @@ import { hasNamespaces, runTogether, type Trial } from "./together.ts";
 
 const [PAGE, README] = ["bench/fault-comparison.md", "README.md"];
 const REDIRECT = "--redirect-clients";
+const EARLY_APPLY = "--early-apply";
 /** With fewer, two clusters of etcdx saturate the CPUs, and the rows measure that. */
 const CPUS_PER_CLUSTER = 2;
 
@@ -43,14 +44,14 @@ interface RowTrial extends Trial {
 
 function trialsOf({ name, load }: FaultCase, options: Options): RowTrial[] {
   const [subject, reference] = options.commands;
-  const redirecting = subject && {
-    ...withFlags(subject, REDIRECT),
-    name: `${subject.name} ${REDIRECT}`,
-  };
+  const flagged = (flag: string) =>
+    subject && { ...withFlags(subject, flag), name: `${subject.name} ${flag}` };
+  const isEarly = load === "early";
   const servers = [
     ["subject", subject],
     ["reference", reference],
-    ["redirecting", options.comparesRedirect ? redirecting : undefined],
+    ["redirecting", options.comparesRedirect && !isEarly ? flagged(REDIRECT) : undefined],
+    ["early", isEarly ? flagged(EARLY_APPLY) : undefined],
     ["baseline", load === "go" ? options.baseline : undefined],
   ] as const;
   const trials = servers.flatMap(([role, server]) =>

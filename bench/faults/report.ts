@@ -18,6 +18,8 @@ export interface View {
 export interface Observation {
   readonly healthy: View;
   readonly all: View;
+  /** Only in the rows for `--early-apply`. */
+  readonly faulty?: View;
   readonly elections: number;
 }
 
@@ -46,7 +48,7 @@ export interface CaseResult {
   readonly outcomes: readonly Outcome[];
 }
 
-type Group = "healthy" | "all";
+export type Group = "healthy" | "all" | "faulty";
 
 /** By how much the subject may exceed the reference. An election timeout is 1 to 2 s, at random. */
 export const TOLERANCE = {
@@ -141,8 +143,12 @@ export function cellsOf({ name, outcomes }: CaseResult, group: Group): Cells {
   const measured = outcomes.filter((outcome) => outcome.kind === "measured");
   const missing = outcomes.find((outcome) => outcome.kind !== "measured");
   if (missing !== undefined) return [name, missing.kind, ...HEAD.slice(2).map(() => "")];
+  const views = measured.flatMap((each) => {
+    const view = each[group];
+    return view === undefined ? [] : { ...each, ...view };
+  });
   const cell = (of: (seen: View & Observation) => number, tolerance: number, digits = 0) => {
-    const values = measured.map((each) => of({ ...each, ...each[group] }));
+    const values = views.map(of);
     const [subject = 0, reference = Number.POSITIVE_INFINITY] = values;
     const text = values.map((value) => value.toFixed(digits)).join(" / ");
     return subject > reference + tolerance ? `**${text}**` : text;
@@ -155,7 +161,7 @@ export function cellsOf({ name, outcomes }: CaseResult, group: Group): Cells {
     cell((seen) => seen.watchGapMillis / 1000, gapSeconds, 1),
     cell((seen) => seen.p99Millis, gapSeconds * 1000),
     cell((seen) => seen.failedPercent, TOLERANCE.failedPercent, 1),
-    `${cell((seen) => seen.leasesLost, 0)} of ${measured[0]?.[group].leases}`,
+    `${cell((seen) => seen.leasesLost, 0)} of ${views[0]?.leases}`,
     cell((seen) => seen.elections, TOLERANCE.elections),
   ];
 }

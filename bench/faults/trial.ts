@@ -95,6 +95,7 @@ async function trial(order: TrialOrder, cleanup: AsyncDisposableStack): Promise<
   const urls = cluster.endpoints.map((endpoint) => `http://${endpoint}`);
   const healthy = urls.filter((_, at) => chosen.target === "cluster" || at !== FAULTY);
   const flags = [`-endpoints=${urls}`, `-observe=${healthy}`, `-warm=${order.warmPuts}`];
+  if (chosen.load === "early") flags.push(`-faulty=${urls[FAULTY]}`);
   const load = await startGoLoad(flags, cleanup);
   // In a row for Kubernetes, the Go clients only warm up the members.
   if (isKubernetes) await load.kill();

@@ -22,6 +22,10 @@ const EMPTY_PAGE = [
   "redirect-healthy",
   "redirect-all",
   "kubernetes",
+  "early-summary",
+  "early-faulty",
+  "early-all",
+  "early-healthy",
 ]
   .map((part) => `<!-- ${part} -->\n<!-- end of ${part} -->\n`)
   .join("text between\n");
@@ -183,6 +187,7 @@ test.each([
   ["none", "--smoke --parallel=2", ["a, b"]],
   ["none", "--redirect --baseline=c --parallel=3", ["a, b, a --redirect-clients", "c"]],
   ["none", "--starts=2 --parallel=1", ["a", "b", "b", "a"]],
+  ["early-none", "--redirect --parallel=3", ["a, b, a --early-apply"]],
   ["flood", "--redirect --parallel=3", ["a", "b", "a --redirect-clients"]],
   ["kube-partition-leader", "--redirect --baseline=c", ["a", "b", "a --redirect-clients"]],
 ])("the row %s with %s runs in the groups %j", (row, flags, groups) => {
@@ -209,4 +214,19 @@ test.each([
     (attempts[said.length] ?? "").split(",").map((kind) => ({ kind, reason: "" }) as Outcome);
   const outcomes = await repeatUnsettled(run, (text) => said.push(text));
   expect([outcomes.map(({ kind }) => kind), said.length]).toEqual([kinds, repetitions]);
+});
+
+test("a row is worse with --early-apply if only the faulty member's client fares worse", () => {
+  const seen = (failedPercent: number): Outcome => {
+    const [others, own] = [outcome(), outcome({ failedPercent })];
+    return others.kind === "measured" && own.kind === "measured"
+      ? { ...others, faulty: own.all }
+      : own;
+  };
+  const outcomes = { early: seen(30), subject: seen(5), reference: seen(50) };
+  const results = { go: [], kubernetes: [], early: [{ name: "kill", outcomes }] };
+  const page = mergeComparisons(EMPTY_PAGE, results, ORDER, "here");
+  expect(partOf(page, "early-faulty")).toContain("| **30.0 / 5.0 / 50.0** |");
+  expect(partOf(page, "early-all")).toContain("| 0.0 / 0.0 / 0.0 |");
+  expect(partOf(page, "early-summary")).toContain(": `kill`.");
 });

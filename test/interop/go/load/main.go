@@ -38,6 +38,7 @@ var (
 	certFile  = flag.String("cert", "", "certificate of the client")
 	keyFile   = flag.String("key", "", "its key")
 	healthy   = flag.String("observe", "", "run the load of the fault comparison; URLs of the healthy members")
+	faulty    = flag.String("faulty", "", "with -observe: one more client has only this URL")
 	warmPuts  = flag.Int("warm", 0, "with -observe: the puts and gets of each client before the measurement")
 	drives    = flag.Bool("drive", false, "run the requests of the standard input")
 	isLarge   = flag.Bool("large", false, "run the orders of the standard input on a large store")

@@ -174,7 +174,10 @@ func observe(healthy []string) {
 		starting.Go(func() { each.start(first, urls) })
 		return each
 	}
-	var ofHealthy, ofAll []*observer
+	var ofHealthy, ofAll, ofFaulty []*observer
+	if *faulty != "" {
+		ofFaulty = append(ofFaulty, start(*faulty, *faulty))
+	}
 	for _, url := range healthy {
 		ofHealthy = append(ofHealthy, start(url, url))
 	}
@@ -187,7 +190,7 @@ func observe(healthy []string) {
 	lines := bufio.NewScanner(os.Stdin)
 	expect(lines.Scan(), "the input has ended")
 	term := highestTerm(ofHealthy)
-	for _, each := range slices.Concat(ofHealthy, ofAll) {
+	for _, each := range slices.Concat(ofHealthy, ofAll, ofFaulty) {
 		each.writes.reset()
 		each.reads.reset()
 		each.events.reset()
@@ -195,6 +198,9 @@ func observe(healthy []string) {
 	fmt.Println("measuring")
 	expect(lines.Scan(), "the input has ended")
 	report := map[string]any{"healthy": viewOf(ofHealthy), "all": viewOf(ofAll)}
+	if len(ofFaulty) > 0 {
+		report["faulty"] = viewOf(ofFaulty)
+	}
 	report["elections"] = highestTerm(ofHealthy) - term
 	must(0, json.NewEncoder(os.Stdout).Encode(report))
 }
