@@ -11,6 +11,8 @@ rejoin: true
 # Recommended if Go clients, such as kube-apiserver, have several endpoints: a member that cannot
 # serve sends them to the others.
 # redirect-clients: true
+# A member serves what a quorum has stored, also while its own disk is slow or stalled.
+# early-apply: true
 # One member saves a backup each hour. Here they share the data volume: older ones are deleted early to
 # keep space for the store, and all are lost with the disk. Upload them, or use another volume and add it
 # to ReadWritePaths= in the unit.

@@ -126,6 +126,8 @@ spec:
             - --rejoin
             # For Go clients that list all pods as endpoints: a member that cannot serve sends them on.
             # - --redirect-clients
+            # A member serves what a quorum has stored, also while its own disk is slow or stalled.
+            # - --early-apply
             # Lost with the pod's volume: upload the backups with --backup-to.
             - --backup-dir=/var/lib/etcd/backups
           ports:

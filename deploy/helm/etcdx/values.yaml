@@ -45,6 +45,8 @@ resources:
 flags:
   # For Go clients that list all pods as endpoints: a member that cannot serve sends them to the others.
   # redirect-clients: true
+  # A member serves what a quorum has stored, also while its own disk is slow or stalled.
+  # early-apply: true
   auto-compaction-retention: 1h
 
 # Further variables of the server's container, such as credentials for the bucket. With backups.to or

@@ -71,6 +71,8 @@ rejoin: true
 # Recommended if Go clients, such as kube-apiserver, have several endpoints: a member that cannot
 # serve sends them to the others.
 # redirect-clients: true
+# A member serves what a quorum has stored, also while its own disk is slow or stalled.
+# early-apply: true
 # One member saves a backup each hour. Backups on the data volume are lost with it: upload them, or
 # use another volume and add it to ReadWritePaths= in the unit.
 backup-dir: ${data("backups")}
