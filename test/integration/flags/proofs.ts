@@ -106,6 +106,7 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
     "--bootstrap-despite-backups",
   ],
   "pre-vote": [`${ownFlags}/clustering.test.ts`, "--pre-vote"],
+  "early-apply": ["test/integration/e2e/early-apply.test.ts", "--early-apply"],
   "early-election": ["test/integration/e2e/failover.test.ts", "a leader that is killed"],
   "repeat-lost-writes": ["test/integration/e2e/failover.test.ts", "a leader that is killed"],
   "follower-commit": ["test/integration/e2e/follower-commit.test.ts", "--follower-commit"],

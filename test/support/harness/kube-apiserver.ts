@@ -137,10 +137,16 @@ export class KubeApiserver {
     }
   }
 
-  /** The events of a watch, until the server ends it. */
+  /** The events of a watch, until the server or the caller ends it. */
   async *watch(path: string): AsyncGenerator<KubeEvent> {
     const answer = await this.#send("GET", path);
-    for await (const line of createInterface({ input: answer })) yield JSON.parse(line);
+    const lines = createInterface({ input: answer });
+    try {
+      for await (const line of lines) yield JSON.parse(line);
+    } finally {
+      lines.close();
+      answer.destroy();
+    }
   }
 
   async stop(): Promise<void> {
