@@ -168,7 +168,7 @@ export async function readLinearizably(parts: Parts): Promise<Position | undefin
     const serve = (): void => resolve(positionOf(parts));
     member.loop.read({ serve, unserved: () => resolve(undefined) });
   });
-  const isStored = position && (await member.whenStored(position.index, config.requestTimeoutMs));
+  const isStored = position && (await member.whenStored(config.requestTimeoutMs));
   return isStored ? position : undefined;
 }
 

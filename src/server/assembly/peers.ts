@@ -74,6 +74,7 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     membership,
     health,
     snapshots: pacing ?? received,
+    whenStored: () => base.member.whenStored(config.requestTimeoutMs),
     renewals,
     hashes,
     changes,
@@ -155,6 +156,7 @@ function memberChanges(
     promoted: promotions(metrics),
     promoteAtLeader: (id, token) => leader.promote(id, token),
     isAuthEnabled: () => engines.auth.isEnabled,
+    whenStored: () => member.whenStored(config.requestTimeoutMs),
     readsLinearizably: ({ peerUrls }) => readsLinearizably(client, peerUrls),
   });
 }

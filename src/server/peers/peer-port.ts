@@ -44,6 +44,8 @@ export interface PeerPortOptions {
   readonly config: ServerConfig;
   readonly transport: Transport;
   readonly loop: ReplicaLoop;
+  /** Resolves with true once this member's WAL has the applied entries, and with false after a timeout. */
+  readonly whenStored: () => Promise<boolean>;
   readonly membership: ClusterMembership;
   readonly health: HealthSource;
   readonly snapshots: Pick<SnapshotReceiver, "receive">;
@@ -91,7 +93,7 @@ export class PeerPort {
       [BACKUP_PATH, backupRoute(options.lastBackup)],
       [DEFRAGMENTATION_PATH, defragmentationRoute(options.isDefragmenting)],
       [TIMELINE_PATH, timelineRoute(options.timeline, () => membership.members())],
-      [DOWNGRADE_PATH, downgradeRoute(own, () => isDowngrading(loop, membership))],
+      [DOWNGRADE_PATH, downgradeRoute(own, () => isDowngrading(options))],
       ["/version", createVersionEndpoint(options.health)],
       ...leaseRoutes(options),
     ]);
@@ -111,12 +113,17 @@ export class PeerPort {
   }
 }
 
-/** What the leader knows, so that one response is enough for the caller. */
-function isDowngrading(loop: ReplicaLoop, membership: ClusterMembership): Promise<boolean> {
-  return new Promise((resolve, reject) => {
+/**
+ * What the leader knows, so that one response is enough for the caller. Peers also take a response as
+ * evidence that a learner has stored the committed entries.
+ */
+async function isDowngrading({ loop, membership, whenStored }: PeerPortOptions): Promise<boolean> {
+  const isEnabled = await new Promise<boolean>((resolve, reject) => {
     loop.read({
       serve: () => resolve(membership.downgrade.enabled),
       unserved: (reason) => reject(new Error(refusalStatus[reason].message)),
     });
   });
+  if (!(await whenStored())) throw new Error(refusalStatus.timeout.message);
+  return isEnabled;
 }

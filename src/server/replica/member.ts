@@ -319,8 +319,8 @@ export class Member {
     return true;
   }
 
-  /** Resolves with true once the WAL has this applied entry; with false after the timeout, or at a stop. */
-  whenStored(index: number, timeoutMs: number): Promise<boolean> {
+  /** Resolves with true once the WAL has the entries applied so far; with false after the timeout, or at a stop. */
+  whenStored(timeoutMs: number, index = this.loop.status().appliedIndex): Promise<boolean> {
     const { replica } = this.#dependencies.engines;
     return this.loop.until(() => index <= replica.durableIndexMax, timeoutMs);
   }
@@ -353,7 +353,7 @@ export class Member {
     if (!(await publishAttributes(this.loop, name, clientUrls, failed, lost, rest))) return;
     // The caller removes the marker of a rejoin, which must stay until the WAL has caught up.
     const { appliedIndex } = this.loop.status();
-    while (!(await this.whenStored(appliedIndex, PUBLISH_PAUSE_MS))) if (this.#isStopped) return;
+    while (!(await this.whenStored(PUBLISH_PAUSE_MS, appliedIndex))) if (this.#isStopped) return;
     logger.log("info", CALLER, "published local member to cluster through raft", {
       "local-member-id": state.identity.memberId.toString(16),
       "local-member-attributes": `{Name:${name} ClientURLs:[${clientUrls.join(" ")}]}`,

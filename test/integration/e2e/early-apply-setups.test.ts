@@ -99,6 +99,17 @@ test("one of five members is replaced through the stalled one, which then forget
   await cluster.sameHash();
 });
 
+test("a stalled member gives its peers no evidence that it could be promoted", async () => {
+  const { cluster, stall, recover, puts } = await earlyApplyCluster(1);
+  const hasCaughtUp = async () =>
+    (await fetch(`${cluster.member(0).peerUrl}/downgrade/enabled`)).ok;
+  await stall();
+  await puts(1);
+  expect(await hasCaughtUp()).toBe(false);
+  await recover();
+  expect(await hasCaughtUp()).toBe(true);
+});
+
 test("a snapshot has the last commit during a stall, and the archive has all writes after it", async () => {
   const directory = tempDir();
   const flags = [`--backup-dir=${directory}`, "--archive", "--archive-interval=1s"];

@@ -48,6 +48,7 @@ function changesOf(others: readonly State[], addsAsLearner = false, isEtcd = fal
     learnersMax: 1,
     checksLearnersAsVoters: isEtcd,
     isAuthEnabled: () => false,
+    whenStored: async () => true,
     readsLinearizably: async () => false,
     clock: { monotonicMs: () => NOW_MS, unixMs: () => NOW_MS },
     logger: silentLogger,

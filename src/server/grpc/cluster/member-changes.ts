@@ -63,6 +63,8 @@ export interface MemberChangesDependencies {
   /** Asks the leader to promote a learner. */
   readonly promoteAtLeader: (id: bigint, token: string | undefined) => Promise<MembersOutcome>;
   readonly isAuthEnabled: () => boolean;
+  /** Resolves with true once this member's WAL has the applied entries, and with false after a timeout. */
+  readonly whenStored: () => Promise<boolean>;
   /** Whether another member completes a linearizable read now. */
   readonly readsLinearizably: (member: Member) => Promise<boolean>;
 }
@@ -178,8 +180,9 @@ export class MemberChanges {
     if (!member.isLearner) return refused(rpcErrors.memberNotLearner);
     // Raft's streams check the member ID: without one, another member may be serving that URL.
     const hasCaughtUp =
-      id === replica.memberId ||
-      (activeSinceMs(id) !== undefined && (await readsLinearizably(member)));
+      id === replica.memberId
+        ? await this.#dependencies.whenStored()
+        : activeSinceMs(id) !== undefined && (await readsLinearizably(member));
     return hasCaughtUp ? this.#giveVote(id) : refused(rpcErrors.learnerNotReady);
   }
 
