@@ -13,16 +13,18 @@ import type { PreparedRequest, ProposalWaiter, WaitingProposal } from "./replica
 test.each([
   { unapplied: 2500, leader: 1n, isUnhealthy: false, isBusy: false },
   { unapplied: 2501, leader: 1n, isUnhealthy: false, isBusy: true },
+  { unapplied: 2501, leader: 1n, isUnhealthy: true, runsAhead: true, isBusy: true },
   // Requests that will fail must not wait in a queue first.
   { unapplied: 2501, leader: 1n, isUnhealthy: true, isBusy: false },
   { unapplied: 2501, leader: NONE, isUnhealthy: false, isBusy: false },
 ])(
   "$unapplied unapplied entries, leader $leader, stalled $isUnhealthy: busy is $isBusy",
-  ({ unapplied, leader, isUnhealthy, isBusy }) => {
+  ({ unapplied, leader, isUnhealthy, runsAhead = false, isBusy }) => {
     const replica = {
       status: { commit: 7 + unapplied, leader },
       appliedIndex: 7,
       isUnhealthy,
+      runsAhead,
     };
     const loop = new ReplicaLoop({ replica } as LoopDependencies, {} as LoopOptions);
     expect(loop.isBusy).toBe(isBusy);
