@@ -176,6 +176,7 @@ export interface SimJudge {
   onStart(machine: SimMachine, opened: OpenedMember): void;
   onAppend(machine: SimMachine, append: AppendEffect): void;
   onPersisted(machine: SimMachine, append: AppendEffect): void;
+  onStoreWrite(machine: SimMachine): void;
   onEvents(machine: SimMachine, events: readonly StoredEvent[]): void;
   onRefused(machine: SimMachine, refusal: MessageRefusal): void;
   onSent(message: Message): void;

@@ -14,7 +14,7 @@ import {
 import type { AppendEffect } from "../../src/core/replica/index.ts";
 import type { MessageRefusal } from "../../src/core/replica/peer-messages.ts";
 import { checkFoundLog, isQuorum } from "./checkers/durability.ts";
-import { checkStoredIndex } from "./checkers/early-apply.ts";
+import { checkStored, checkStoredIndex } from "./checkers/early-apply.ts";
 import { ElectionChecker } from "./checkers/elections.ts";
 import { KeyHistory } from "./checkers/history.ts";
 import { checkInflights, checkLimits } from "./checkers/limits.ts";
@@ -109,6 +109,10 @@ export class Judge implements SimJudge {
       log.safeIndex = Math.max(log.safeIndex, append.snapshot.metadata.index);
     }
     log.safe(append.entries, append.hardState);
+  }
+
+  onStoreWrite(machine: SimMachine): void {
+    checkStored(machine, machine.log.storeIndex, "its store");
   }
 
   onEvents(machine: SimMachine, events: readonly StoredEvent[]): void {

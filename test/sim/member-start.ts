@@ -12,7 +12,7 @@ import {
   type StateOptions,
 } from "../../src/server/bootstrap/member-state.ts";
 import { reopenMember } from "../../src/server/bootstrap/testing/reopen-member.ts";
-import { checkStored, watchCommits } from "./checkers/early-apply.ts";
+import { watchCommits } from "./checkers/early-apply.ts";
 import { type OpenedMember, PATHS, type SimMachine } from "./contracts.ts";
 import type { MachineTimers } from "./timers.ts";
 
@@ -62,8 +62,7 @@ function openStore(machine: SimMachine, timers: MachineTimers): Backend {
   return openMemoryBackend(machine.store, {
     indexOperations: machine.world.tuning.indexOperations,
     beforeWrite: () => {
-      if (machine.life === life)
-        machine.guard(() => checkStored(machine, machine.log.storeIndex, "its store"));
+      if (machine.life === life) machine.guard(() => machine.world.judge.onStoreWrite(machine));
       return takes(STORE_MS_MAX, delayOf(machine, machine.storeStallMs));
     },
     beforeIndexOperation: () => {

@@ -16,6 +16,7 @@ export class SilentJudge extends Judge {
   override onStart(): void {}
   override onAppend(): void {}
   override onPersisted(): void {}
+  override onStoreWrite(): void {}
   override onEvents(): void {}
   override onSent(): void {}
   override onReceived(): void {}

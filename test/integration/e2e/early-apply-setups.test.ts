@@ -101,8 +101,12 @@ test("one of five members is replaced through the stalled one, which then forget
 
 test("a stalled member gives its peers no evidence that it could be promoted", async () => {
   const { cluster, stall, recover, puts } = await earlyApplyCluster(1);
-  const hasCaughtUp = async () =>
-    (await fetch(`${cluster.member(0).peerUrl}/downgrade/enabled`)).ok;
+  // The peer port closes a connection that stays without a response.
+  const hasCaughtUp = () =>
+    fetch(`${cluster.member(0).peerUrl}/downgrade/enabled`).then(
+      ({ ok }) => ok,
+      () => false,
+    );
   await stall();
   await puts(1);
   expect(await hasCaughtUp()).toBe(false);
