@@ -14,6 +14,7 @@ import {
 import type { AppendEffect } from "../../src/core/replica/index.ts";
 import type { MessageRefusal } from "../../src/core/replica/peer-messages.ts";
 import { checkFoundLog, isQuorum } from "./checkers/durability.ts";
+import { checkStored, checkStoredIndex } from "./checkers/early-apply.ts";
 import { ElectionChecker } from "./checkers/elections.ts";
 import { KeyHistory } from "./checkers/history.ts";
 import { checkInflights, checkLimits } from "./checkers/limits.ts";
@@ -110,6 +111,10 @@ export class Judge implements SimJudge {
     log.safe(append.entries, append.hardState);
   }
 
+  onStoreWrite(machine: SimMachine): void {
+    checkStored(machine, machine.log.storeIndex, "its store");
+  }
+
   onEvents(machine: SimMachine, events: readonly StoredEvent[]): void {
     this.history.onEvents(machine.name, events);
   }
@@ -157,6 +162,7 @@ export class Judge implements SimJudge {
     const applied = replica.appliedIndex;
     this.history.onApplied(machine.name, applied, store.currentRevision);
     checkLimits(member);
+    checkStoredIndex(member);
     if (store.hasPartialWrite) this.checkState(member);
   }
 

@@ -29,6 +29,9 @@ export interface ReadState {
  */
 export type CampaignHold = "none" | "late" | "never";
 
+/** How much waits for storage. At "full", a member behaves as without the option `earlyApply`. */
+export type BacklogLevel = "none" | "some" | "full";
+
 const VOTE_TYPES = new MessageTypeSet([T.MsgVote, T.MsgVoteResp, T.MsgPreVote, T.MsgPreVoteResp]);
 
 /** Promises: to be sent only when the log and the hard state they rest on are stored. */
@@ -69,6 +72,13 @@ export class Raft {
   uncommittedBytes = 0;
   /** The last entry that the leader of this term has announced as stored; see `follower-commit.ts`. */
   leaderStored = 0;
+  /** Always "full" without the option `earlyApply`. */
+  backlog: BacklogLevel = "full";
+  /** The highest end of an append that this follower has accepted from the leader; see `receipts.ts`. */
+  acceptedIndex = 0;
+  lastAppend: "none" | "accepted" | "rejected" = "none";
+  /** By the last heartbeat of any term, so that a stalled member does not fall silent in an election. */
+  leaderReadsReceipts = true;
 
   /** Ticks since the last election timeout, or (follower) since the leader's last message. */
   electionElapsed = 0;
@@ -163,6 +173,8 @@ export class Raft {
     this.pendingConfIndex = 0;
     this.uncommittedBytes = 0;
     this.leaderStored = 0;
+    this.acceptedIndex = 0;
+    this.lastAppend = "none";
     this.readOnly = new ReadOnlyQueue();
     this.postponedReads = [];
     this.heldReads = [];

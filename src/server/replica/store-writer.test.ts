@@ -13,11 +13,14 @@ import {
 import { MemoryDisk } from "../../core/backend/memory.ts";
 import { ownPace } from "../config/testing/own-pace.ts";
 import { StoreWriter } from "./store-writer.ts";
+import { WalBarrier } from "./wal-barrier.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
 class Bench {
   readonly backend: Backend;
+  readonly replica = { durableIndexMax: Number.POSITIVE_INFINITY };
+  readonly barrier: WalBarrier;
   readonly writer: StoreWriter;
   readonly timers = new ManualTimers();
   readonly failures: unknown[] = [];
@@ -35,8 +38,10 @@ class Bench {
       if (this.isBroken) throw new Error("disk gone");
     };
     this.backend = openMemoryBackend(new MemoryDisk(), { beforeWrite });
+    this.barrier = new WalBarrier(this.replica, clock);
     this.writer = new StoreWriter({
       backend: this.backend,
+      barrier: this.barrier,
       clock,
       timers: this.timers,
       observer: { committed: (ms) => this.durations.push(ms) },
@@ -169,4 +174,27 @@ test("a commit is overdue after the time that its size needs on a slow disk", as
   disk.resolve();
   await committed;
   expect(bench.writer.measureWait()).toBe(0);
+});
+
+test("a commit waits for the WAL with the rows of its start, and that wait is not the store's", async () => {
+  const clock = new SimClock();
+  const bench = new Bench(clock);
+  bench.replica.durableIndexMax = 0;
+  bench.entry(1);
+  const committed = bench.writer.commit();
+  bench.writer.measureWait();
+  bench.entry(2);
+  clock.advance(5000);
+  await settled();
+  expect([bench.backend.durable.consistentIndex, bench.writer.measureWait()]).toEqual([0, 0]);
+  bench.replica.durableIndexMax = 1;
+  bench.barrier.check();
+  expect(await committed).toBe(true);
+  expect([bench.backend.durable.consistentIndex, bench.durations]).toEqual([1, [7]]);
+
+  const last = bench.writer.commit();
+  bench.barrier.close();
+  expect(await last).toBe(false);
+  await bench.backend.close();
+  expect(bench.backend.durable.consistentIndex).toBe(1);
 });
