@@ -22,16 +22,15 @@ export function hasPatroni(): boolean {
   return initdb !== undefined && spawnSync("env", [...PATRONI, "--version"]).status === 0;
 }
 
-/** A PostgreSQL server under Patroni, which uses only this endpoint. It runs until the test has finished. */
-export async function startPatroni(name: string, endpoint: string) {
+/** A PostgreSQL server under Patroni, until the test has finished. Unless `listsMembers`, it uses only this endpoint. */
+export async function startPatroni(name: string, endpoint: string, { listsMembers = false } = {}) {
   const directory = tempDir();
   const [api, database] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
   const config = {
     scope: "test",
     name,
     restapi: { listen: api, connect_address: api },
-    // Otherwise it would also use the other members, from the member list.
-    etcd3: { host: endpoint, use_proxies: true },
+    etcd3: { host: endpoint, use_proxies: !listsMembers },
     watchdog: { mode: "off" },
     bootstrap: { dcs: { ttl: TTL_SECONDS, loop_wait: 1, retry_timeout: 5 } },
     postgresql: {
