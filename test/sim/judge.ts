@@ -271,6 +271,8 @@ export class Judge implements SimJudge {
     const { type, from, term } = message;
     if (type === MessageType.MsgProp) this.proposals.onReceived(member.raft.basicStatus(), message);
     if (!TERM_TYPES.has(type)) return;
+    // A member whose disk has lost acknowledged entries refuses the heartbeat that shows it, and stops.
+    if (member.machine.isDamaged && type === MessageType.MsgHeartbeat) return;
     const { voters, learners } = member.replica.confState;
     if (!voters.includes(from) && !learners.includes(from)) return;
     expectThat(
