@@ -141,7 +141,7 @@ function migration({ comparisons, equalMs, equalRevisions, peakBytes }: Report):
     different > 0
       ? ["has found a difference", "No, not until the difference is explained."]
       : equalRevisions === 0
-        ? ["has not compared its data yet", "Unknown: each comparison needs a compaction."]
+        ? ["has not compared any write yet", "Unknown: each comparison needs a compaction."]
         : [`has computed ${run}`, "Yes, as far as these writes show."];
   return {
     severity: different > 0 ? "warning" : "info",

@@ -14,6 +14,11 @@ export const PENDING_APPENDS_MAX = 10_000;
  */
 export const WAL_BACKLOG_LOG_SHARE = 1 / 4;
 /**
+ * They may take at most this share of the quota. Compactions wait for the WAL, so the store only grows
+ * meanwhile, and at `QUOTA_EXCESS_MAX` the member would raise NOSPACE for the whole cluster.
+ */
+export const WAL_BACKLOG_QUOTA_SHARE = 1 / 8;
+/**
  * With early apply, one write to the WAL ends with the append that reaches this size, because the write
  * copies its entries. It is what a leader sends without an acknowledgement, so a slow disk loses no throughput.
  */

@@ -3,7 +3,7 @@
 import { Fifo } from "../../base/fifo.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Entry, Message } from "../raft/index.ts";
-import { DEFAULT_LOG_MEMORY, WAL_BACKLOG_LOG_SHARE } from "./limits.ts";
+import { DEFAULT_LOG_MEMORY, WAL_BACKLOG_LOG_SHARE, WAL_BACKLOG_QUOTA_SHARE } from "./limits.ts";
 
 /** The memory of an append and its responses, without the entries. */
 const APPEND_BYTES = 1024;
@@ -20,8 +20,8 @@ export function appendBytes(entries: readonly Entry[]): number {
 /** The appends that wait for the WAL. */
 export class WalBacklog {
   bytes = 0;
-  /** Entries are applied early only while `bytes` is below this limit. */
-  readonly bytesMax: number;
+  readonly #memoryBytes: number;
+  readonly #quotaBytes: () => number;
   /**
    * The commit index of the last completed append: up to here, the synced WAL has the committed entries.
    * The WAL's last index does not show that. It may end with a deposed leader's entries, whose
@@ -30,9 +30,19 @@ export class WalBacklog {
   storedCommit: number;
   readonly #appends = new Fifo<{ readonly commit: number; readonly bytes: number }>();
 
-  constructor(storedCommit: number, { logBytesMax } = DEFAULT_LOG_MEMORY) {
+  constructor(
+    storedCommit: number,
+    { logBytesMax } = DEFAULT_LOG_MEMORY,
+    quotaBytes = () => Number.POSITIVE_INFINITY,
+  ) {
     this.storedCommit = storedCommit;
-    this.bytesMax = Math.floor(logBytesMax * WAL_BACKLOG_LOG_SHARE);
+    this.#memoryBytes = logBytesMax * WAL_BACKLOG_LOG_SHARE;
+    this.#quotaBytes = quotaBytes;
+  }
+
+  /** Entries are applied early only while `bytes` is below this limit. */
+  get bytesMax(): number {
+    return Math.floor(Math.min(this.#memoryBytes, this.#quotaBytes() * WAL_BACKLOG_QUOTA_SHARE));
   }
 
   get length(): number {
