@@ -52,7 +52,7 @@ export class Judge implements SimJudge {
   readonly #digests = new Map<number, string>();
   /** Hashes by the revisions that they cover. */
   readonly #hashes = new Map<string, number>();
-  /** The log index of normal entries, by the checksum of their bytes. */
+  /** The log index of committed entries, by their checksum. A deposed leader can append the same bytes again. */
   readonly #places = new Map<string, number>();
   /** The configuration after the last entry that any member has applied. */
   confState: ConfState = EMPTY_CONF_STATE;
@@ -70,7 +70,10 @@ export class Judge implements SimJudge {
     this.logs = new LogChecker(
       world.coverage,
       () => world.machines.filter((machine) => machine.isUp).map((machine) => machine.log),
-      (entry) => this.proposals.onCommitted(entry),
+      (entry) => {
+        this.#places.set(placeKey(entry.data), entry.index);
+        this.proposals.onCommitted(entry);
+      },
     );
   }
 
@@ -100,7 +103,6 @@ export class Judge implements SimJudge {
       log.safeIndex = 0;
     }
     this.logs.onAppend(log, append.entries);
-    for (const { index, data } of append.entries) this.#places.set(placeKey(data), index);
   }
 
   onPersisted({ log, id }: SimMachine, append: AppendEffect): void {
@@ -286,7 +288,7 @@ export class Judge implements SimJudge {
   onAcknowledged(data: Uint8Array, revision: number, what: string): void {
     const index = this.#places.get(placeKey(data));
     expectThat(
-      index !== undefined && index <= this.logs.committedIndex,
+      index !== undefined,
       "acknowledged writes are on a quorum",
       () => `${what} was acknowledged (revision ${revision}), and is not committed`,
     );

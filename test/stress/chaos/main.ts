@@ -66,7 +66,9 @@ try {
   console.log(`${tally}\nchaos: ${tally.operations} operations, no violations`);
 } catch (error) {
   console.error(error);
-  console.error(`chaos: a violation with seed ${seed}, after these faults:\n${story.join("\n")}`);
+  // The signal also ends the programs that the checks run.
+  const result = interrupt.signal.aborted ? "interrupted before a result" : "a violation";
+  console.error(`chaos: ${result} with seed ${seed}, after these faults:\n${story.join("\n")}`);
   // Work that has missed its deadline would keep the process alive.
   process.stderr.write("", () => process.exit(1));
 }
