@@ -33,7 +33,7 @@ test("only revisions that were computed and compared count as equal, until a dif
   expect(add("equal", 210)).toEqual([40, 1400, false]);
   expect(add("different", 220)).toEqual([0, 0, true]);
   expect(add("not_made", 230)).toEqual([0, 0, true]);
-  expect(add("equal", 235)).toEqual([5, 150, false]);
+  expect(add("equal", 235)).toEqual([5, 50, false]);
   expect(evidence.comparisons).toEqual({ equal: 4, different: 1, not_made: 2 });
 });
 
