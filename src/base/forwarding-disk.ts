@@ -81,8 +81,8 @@ export class ForwardingFile implements DiskFile {
   writeAsync(bytes: Uint8Array, position: number): Promise<void> {
     return this.file.writeAsync(bytes, position);
   }
-  fillZeros(position: number, length: number, blockBytes?: number): Promise<void> {
-    return this.file.fillZeros(position, length, blockBytes);
+  fillZeros(position: number, length: number): Promise<void> {
+    return this.file.fillZeros(position, length);
   }
   size(): number {
     return this.file.size();

@@ -27,7 +27,7 @@ import { syncPath, syncPathAsync } from "../base/sync-path.ts";
 import { makeDirectories } from "./make-directories.ts";
 import { type WriteJob, WriteThread } from "./write-thread.ts";
 
-/** The largest write of `fillZeros`; also the size of the shared block of zeros. */
+/** One write call of `fillZeros`; also the size of the shared block of zeros. */
 const ZEROS_BYTES = 1 << 20;
 
 const OPEN_FLAGS: Readonly<Record<OpenMode, string>> = {
@@ -180,13 +180,12 @@ class NodeFile implements DiskFile {
     attempt("truncate", this.path, () => fs.ftruncateSync(descriptor, size));
   }
 
-  async fillZeros(position: number, length: number, blockBytes = ZEROS_BYTES): Promise<void> {
+  async fillZeros(position: number, length: number): Promise<void> {
+    const descriptor = this.#open("fill");
     const end = position + length;
     let at = position;
     while (at < end) {
-      // After a close between two blocks, the descriptor may be another file's.
-      const descriptor = this.#open("fill");
-      const size = Math.min(ZEROS_BYTES, blockBytes, end - at);
+      const size = Math.min(ZEROS_BYTES, end - at);
       await this.#aside("fill", (done) => {
         fs.write(descriptor, this.#zeros(), 0, size, at, (error, count) => {
           at += count;

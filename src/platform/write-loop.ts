@@ -8,7 +8,6 @@ import { failpoint } from "../base/failpoint.ts";
 import { invariant } from "../base/invariant.ts";
 import { errorCode } from "../base/system-error.ts";
 import { waitWhile } from "../base/wait-while.ts";
-import { writeZeros } from "../base/zero-blocks.ts";
 import { collectGarbage } from "./memory.ts";
 import { type Area, after, Word, type WriteControlBlock } from "./write-control-block.ts";
 
@@ -17,6 +16,8 @@ invariant(port !== null, "the WAL is written by a thread of its own");
 const { control }: { control: WriteControlBlock } = workerData;
 const { words, numbers } = control;
 let area: Area = workerData.area;
+/** Reused, since this thread allocates too little for its garbage to be collected soon. */
+let zeroBlock = new Uint8Array();
 
 function write(): void {
   const descriptor = words[Word.descriptor] ?? -1;
@@ -47,9 +48,8 @@ function writeReceipt(): void {
 
 function fill(descriptor: number, position: number, length: number): void {
   try {
-    const write = (zeros: Uint8Array, at: number) =>
-      fs.writeSync(descriptor, zeros, 0, zeros.length, at);
-    writeZeros({ write }, position, position + length);
+    if (zeroBlock.length < length) zeroBlock = new Uint8Array(length);
+    fs.writeSync(descriptor, zeroBlock, 0, length, position);
   } catch {
     // This only makes later syncs slower. If the disk is full, the next record reports it.
   }

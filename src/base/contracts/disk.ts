@@ -65,9 +65,8 @@ export interface DiskFile {
   /**
    * Writes zeros over [position, position + length) in the background, so that later writes there
    * need no new disk blocks. Nothing else may write to that range until the promise settles.
-   * One write has at most `blockBytes`; see `ZERO_BLOCK_BYTES`.
    */
-  fillZeros(position: number, length: number, blockBytes?: number): Promise<void>;
+  fillZeros(position: number, length: number): Promise<void>;
   size(): number;
   /** Takes effect once the operations in flight have settled; later calls are an error. */
   close(): void;

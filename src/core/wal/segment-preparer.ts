@@ -2,14 +2,11 @@
 
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
-import { ZERO_BLOCK_BYTES } from "../../base/zero-blocks.ts";
 
 /** Written and synced in one step: small enough not to delay concurrent commits. */
 const STEP_BYTES = 1 << 20;
 /** Bytes prepared for each byte used of the current segment. */
 const PACE = 2;
-/** Each block of zeros costs a call in the thread pool, so under heavy load it is for several batches. */
-const BATCHES_PER_BLOCK = 4;
 
 export interface PreparedSegment {
   readonly file: DiskFile;
@@ -35,7 +32,6 @@ export class SegmentPreparer {
   #filled = 0;
   #target = 0;
   #skipped = 0;
-  #batchBytes = 0;
   #step: Promise<void> | undefined;
   #isGivenUp = false;
   #isHeld = false;
@@ -48,8 +44,7 @@ export class SegmentPreparer {
   }
 
   /** Continues preparing for `usedBytes` of the current segment. Does not throw. */
-  advance(usedBytes: number, averageBatchBytes: number): void {
-    this.#batchBytes = averageBatchBytes;
+  advance(usedBytes: number): void {
     this.#target = Math.min(this.#segmentBytes, (usedBytes - this.#skipped) * PACE);
     if (this.#step !== undefined || this.#isGivenUp || this.#isHeld) return;
     if (this.#filled < this.#target) this.#step = this.#run();
@@ -98,8 +93,7 @@ export class SegmentPreparer {
       while (this.#filled < this.#target && !this.#isGivenUp && !this.#isHeld) {
         const file = this.#file ?? this.#create();
         const size = Math.min(STEP_BYTES, this.#segmentBytes - this.#filled);
-        const blocks = Math.floor((BATCHES_PER_BLOCK * this.#batchBytes) / ZERO_BLOCK_BYTES);
-        await file.fillZeros(this.#filled, size, Math.max(blocks, 1) * ZERO_BLOCK_BYTES);
+        await file.fillZeros(this.#filled, size);
         if (this.#isGivenUp) return;
         await file.datasync();
         this.#filled += size;

@@ -2,7 +2,6 @@
 
 import type { CommitOptions, Disk, DiskFile } from "../../base/contracts/disk.ts";
 import { invariant } from "../../base/invariant.ts";
-import { writeZeros } from "../../base/zero-blocks.ts";
 import { type ConfState, type Entry, type HardState, isEmptyHardState } from "../raft/index.ts";
 import { createLog, type WalCreateOptions, type WalOptions, type WalState } from "./creation.ts";
 import { RecordEncoder } from "./encoder.ts";
@@ -209,7 +208,7 @@ export class Wal {
       if (typeof written !== "number" || this.#offset >= this.#segmentBytes) {
         return this.#committed(written, bytes);
       }
-      this.#preparer.advance(this.#offset, this.#averageBatchBytes);
+      this.#preparer.advance(this.#offset);
       this.#syncsInFlight--;
       return { bytes, writeMs: written };
     } catch (error) {
@@ -225,7 +224,7 @@ export class Wal {
       this.#assertUsable();
       if (this.#offset >= this.#segmentBytes) await this.#cutAside();
       // Not before the write has ended: this creates a file, which blocks on a disk that hangs.
-      else this.#preparer.advance(this.#offset, this.#averageBatchBytes);
+      else this.#preparer.advance(this.#offset);
       this.#assertUsable();
       return { bytes, writeMs };
     } catch (error) {
@@ -363,7 +362,7 @@ export class Wal {
     }
     this.#offset += batch.length;
     if (this.#offset > this.#filledBytes) this.#fillAhead();
-    this.#preparer.advance(this.#offset, this.#averageBatchBytes);
+    this.#preparer.advance(this.#offset);
   }
 
   /** How many zeros to write behind the last record, in a segment that was not prepared. */
@@ -378,7 +377,7 @@ export class Wal {
     const zeros = this.#zerosAhead();
     if (zeros === 0) return;
     try {
-      writeZeros(this.#file, this.#offset, this.#offset + zeros);
+      this.#file.write(ZEROS.subarray(0, zeros), this.#offset);
     } catch {
       // This only makes later syncs slower. If the disk is full, the next record reports it.
       this.#filledBytes = Number.MAX_SAFE_INTEGER;
@@ -468,4 +467,5 @@ export class Wal {
   }
 }
 
+const ZEROS = new Uint8Array(FILL_AHEAD_BYTES);
 const CLOSED = "closed";
