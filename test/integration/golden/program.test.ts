@@ -98,7 +98,7 @@ describe("the name decides which program runs", () => {
   });
 
   test.each([
-    ["serve", ["server"]],
+    ["serve", ["observe", "server"]],
     ["versoin", ["version"]],
     ["put", ["ctl put"]],
     ["completion", ["ctl completion", "util completion"]],
@@ -134,7 +134,9 @@ describe("the name decides which program runs", () => {
   test("etcdx completes its topics, and what they have under this name", async () => {
     const complete = async (...words: string[]): Promise<string> =>
       (await run(join(bin, "etcdx"), "__completeNoDesc", ...words)).stdout;
-    expect(await complete("")).toMatch(/^ctl\ndev\ndoctor\ninit\nserver\ntop\nutil\n:4\n$/);
+    expect(await complete("")).toMatch(
+      /^ctl\ndev\ndoctor\ninit\nobserve\nserver\ntop\nutil\n:4\n$/,
+    );
     expect(await complete("ctl", "hi")).toBe("history\n:4\n");
     expect(await complete("ctl", "get", "--snap")).toBe("--snapshot\n:4\n");
     expect(await complete("util", "wal", "du")).toBe("dump\n:4\n");
