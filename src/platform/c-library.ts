@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { withoutWarnings } from "../base/without-warnings.ts";
+
 /** Calls C functions; undefined before Node 26. `dlopen(null, …)` opens the C library, whatever its name. */
 export function foreignFunctions(): typeof import("node:ffi") | undefined {
-  // Node warns about experimental modules, which is irrelevant in a server's log.
-  const { emitWarning } = process;
-  process.emitWarning = () => {};
-  try {
-    return process.getBuiltinModule?.("node:ffi");
-  } finally {
-    process.emitWarning = emitWarning;
-  }
+  return withoutWarnings(() => process.getBuiltinModule?.("node:ffi"));
 }

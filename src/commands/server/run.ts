@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { arch, platform } from "node:os";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { asError, errorText } from "../../base/error-text.ts";
+import { allowIncrementalCollection } from "../../base/incremental-collection.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
 import { detectDefaultHost } from "../../platform/default-host.ts";
 import { createFileReader, READ_MS_MAX } from "../../platform/file-reader.ts";
@@ -81,6 +82,7 @@ export const startServer: StartServer = async (config, logger) => {
   const { heapGrowthPercent, nurseryMib } = embed.memoryBudget(config);
   if (nurseryMib !== undefined) limitNurseries(nurseryMib);
   setHeapGrowth(heapGrowthPercent);
+  allowIncrementalCollection();
   return embed.startEtcd(config, logger);
 };
 

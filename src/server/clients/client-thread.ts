@@ -5,6 +5,7 @@
 
 import { parentPort, workerData } from "node:worker_threads";
 import type { Logger } from "../../base/contracts/logger.ts";
+import { allowIncrementalCollection } from "../../base/incremental-collection.ts";
 import { invariant } from "../../base/invariant.ts";
 import { collectGarbage } from "../../platform/memory.ts";
 import { systemClock } from "../../platform/system-clock.ts";
@@ -105,6 +106,7 @@ function take(message: ToThread): void {
   }
 }
 
+allowIncrementalCollection();
 port.on("message", (message: typeof WAKE | ToThread) => {
   heardMs = nowMs();
   if (message !== WAKE) return take(message);

@@ -5,9 +5,10 @@ import { MemoryRelease } from "./memory-release.ts";
 
 const MIB = 2 ** 20;
 
-function member() {
+/** `share` is the member's random number, from 0 to 1. */
+function member(share = 0) {
   const state = { nowMs: 0, usedMib: 100, liveMib: 100, requests: 0, steps: [] as string[] };
-  const load = { writtenBytes: 0, trims: 0 };
+  const load = { writtenBytes: 0, trims: 0, incrementalSeconds: [] as number[] };
   const faults = { isHeapLarge: false };
   let timer: { readonly dueMs: number; readonly run: () => void } | undefined;
   const after = (ms: number, run: () => void) => {
@@ -20,6 +21,8 @@ function member() {
     requests: () => state.requests,
     writtenBytes: () => load.writtenBytes,
     trim: () => load.trims++,
+    collectIncrementally: () => load.incrementalSeconds.push(Math.floor(state.nowMs / 1000)),
+    random: { intBelow: (bound) => share * bound },
     collect: () => {
       if (faults.isHeapLarge) return false;
       state.steps.push("collect");
@@ -52,7 +55,7 @@ test("near the limit garbage is collected, but not again while it does not grow"
   expect(await run(1, 2000)).toEqual(["collect"]);
 });
 
-test("far from the limit nothing is collected, also when heavy load has ended", async () => {
+test("far from the limit no collection is forced, also when heavy load has ended", async () => {
   const { state, run } = member();
   state.usedMib = 250;
   expect([await run(60, 2000), await run(600, 300)]).toEqual([[], []]);
@@ -92,4 +95,13 @@ test("a heap that is too large to be collected does not prevent trims", async ()
   expect(load.trims).toBeGreaterThan(0);
   faults.isHeapLarge = false;
   expect(await run(5, 300)).toEqual(["collect"]);
+});
+
+test("members collect incrementally at different times, and only under light load", async () => {
+  const members = [member(0), member(0.5)];
+  for (const { run } of members) {
+    await run(65, 2000);
+    await run(50, 300);
+  }
+  expect(members.map(({ load }) => load.incrementalSeconds)).toEqual([[80, 100], [90]]);
 });

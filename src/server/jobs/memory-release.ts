@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Clock } from "../../base/contracts/clock.ts";
+import type { Random } from "../../base/contracts/random.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 
 const LOOK_GAP_MS = 100;
@@ -21,6 +22,8 @@ const HEAVY_MS = 5000;
 const TRIM = { bytes: 8 * 1024 * 1024, gapMs: 10_000 };
 /** The longest time between trims under light load: memory that is freed, as by closed connections, shows no growth. */
 const TRIM_GAP_MS_MAX = 60_000;
+/** Under light load, threads may collect after one to two times this. It is random, so that members differ. */
+const INCREMENTAL_GAP_MS = 20_000;
 
 export interface MemoryReleaseOptions {
   readonly limitBytes: number;
@@ -31,15 +34,18 @@ export interface MemoryReleaseOptions {
   readonly writtenBytes: () => number;
   /** False if the heap is too large to be collected now. */
   readonly collect: () => boolean;
+  /** Lets each thread whose heap has grown collect in steps. */
+  readonly collectIncrementally: () => void;
   /** Returns free memory to the system. */
   readonly trim: () => void;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly random: Random;
 }
 
 /**
  * Collects garbage when memory nears its limit, since V8 knows neither the limit nor what other threads
- * use. Under light load, returns the allocator's free memory.
+ * use. Under light load, collects it incrementally, and returns the allocator's free memory.
  */
 export class MemoryRelease {
   readonly #options: MemoryReleaseOptions;
@@ -53,12 +59,14 @@ export class MemoryRelease {
   /** The least memory since the last trim. */
   #afterTrim = 0;
   #trimmedMs: number;
+  #incrementalAtMs: number;
 
   constructor(options: MemoryReleaseOptions) {
     this.#options = options;
     this.#requests = this.#requestsSoFar();
     this.#lookedMs = options.clock.monotonicMs();
     this.#trimmedMs = this.#lookedMs;
+    this.#incrementalAtMs = this.#lookedMs + this.#incrementalGapMs();
     const used = options.usedBytes();
     this.#afterPressure = used ?? 0;
     if (used !== undefined) this.#cancel = options.timers.after(LOOK_GAP_MS, this.#look);
@@ -86,7 +94,15 @@ export class MemoryRelease {
     if (nowMs < this.#pausedUntilMs) return;
     if (isNearLimit && hasGrown && this.#collect()) return;
     if (!isHeavy) this.#trim(nowMs, used);
+    if (nowMs < this.#incrementalAtMs) return;
+    // Also under heavy load, or all members would collect when that ends.
+    this.#incrementalAtMs = nowMs + this.#incrementalGapMs();
+    if (!isHeavy) this.#options.collectIncrementally();
   };
+
+  #incrementalGapMs(): number {
+    return INCREMENTAL_GAP_MS + this.#options.random.intBelow(INCREMENTAL_GAP_MS);
+  }
 
   #trim(nowMs: number, used: number): void {
     const gapMs = used - this.#afterTrim >= TRIM.bytes ? TRIM.gapMs : TRIM_GAP_MS_MAX;

@@ -7,6 +7,7 @@ import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { errorText } from "../../../base/error-text.ts";
 import { failpoint } from "../../../base/failpoint.ts";
 import { freeBytes } from "../../../base/free-bytes.ts";
+import { allowIncrementalCollection } from "../../../base/incremental-collection.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { ScrubProgress } from "../backend.ts";
 import type { IndexStep } from "../base-store.ts";
@@ -282,6 +283,7 @@ class WriterThread {
 function start(): void {
   const port = parentPort;
   invariant(port !== null, "the writer runs in a thread of its own");
+  allowIncrementalCollection();
   const thread = new WriterThread(port, workerData);
   port.on("message", (request: WriterRequest) => thread.serve(request));
   port.postMessage({ kind: "ready", dataBytes: thread.dataBytes } satisfies WriterAnswer);

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { expect, test } from "vitest";
+
+const MODULE = JSON.stringify(import.meta.resolve("./incremental-collection.ts"));
+/** Collects at once, where V8 would wait for seconds. */
+const PROGRAM = `
+  import vm from "node:vm";
+  import { syncBuiltinESMExports } from "node:module";
+  const { measureMemory } = vm;
+  let count = 0;
+  vm.measureMemory = () => (count++, measureMemory({ execution: "eager" }));
+  syncBuiltinESMExports();
+  const { allowIncrementalCollection, collectIncrementally } = await import(${MODULE});
+  const alive = setInterval(() => {}, 1000);
+  const step = async (name) => {
+    await Promise.all([collectIncrementally(), collectIncrementally()]);
+    console.log(name, count);
+  };
+  globalThis.kept = [new Uint8Array(2 ** 25)];
+  await step("embedded");
+  allowIncrementalCollection();
+  await step("allowed");
+  await step("unchanged");
+  kept.push(new Uint8Array(2 ** 25));
+  await step("grown");
+  clearInterval(alive);`;
+
+test("a thread that takes part collects once after each growth, without a warning", async () => {
+  const result = await promisify(execFile)(process.execPath, [
+    "--input-type=module",
+    "-e",
+    PROGRAM,
+  ]);
+  expect(result).toEqual({ stdout: "embedded 0\nallowed 1\nunchanged 1\ngrown 2\n", stderr: "" });
+});

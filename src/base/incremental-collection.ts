@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Under light load, V8 lets garbage grow for many minutes. Node has one function that begins an incremental
+// collection: `measureMemory`. V8 begins it after 10 to 20 s; its eager mode would end it in a single pause.
+
+import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
+import { measureMemory } from "node:vm";
+import { BroadcastChannel } from "node:worker_threads";
+import { withoutWarnings } from "./without-warnings.ts";
+
+/** A thread collects after both of these growths. The share keeps collections of a large heap rare. */
+const GROWTH = { bytes: 4 * 1024 * 1024, share: 0.1 };
+
+let channel: BroadcastChannel | undefined;
+/** The least memory since the last collection; undefined during one. */
+let leastBytes: number | undefined = 0;
+
+/** Without the young generation, which V8 collects often enough. */
+function oldBytes(): number {
+  return getHeapSpaceStatistics()
+    .filter(({ space_name }) => !space_name.startsWith("new_"))
+    .reduce((sum, space) => sum + space.space_used_size, getHeapStatistics().external_memory);
+}
+
+async function collectIfGrown(): Promise<void> {
+  if (leastBytes === undefined) return;
+  const bytes = oldBytes();
+  leastBytes = Math.min(leastBytes, bytes);
+  if (bytes - leastBytes < Math.max(GROWTH.bytes, GROWTH.share * leastBytes)) return;
+  leastBytes = undefined;
+  await withoutWarnings(() => measureMemory());
+  leastBytes = oldBytes();
+}
+
+/** Makes this thread take part in `collectIncrementally`. */
+export function allowIncrementalCollection(): void {
+  channel ??= new BroadcastChannel("etcdx incremental collection").unref();
+  channel.onmessage = collectIfGrown;
+}
+
+/** Each thread that takes part collects if it has grown. Does nothing unless this thread takes part. */
+export async function collectIncrementally(): Promise<void> {
+  if (channel === undefined) return;
+  channel.postMessage(0);
+  await collectIfGrown();
+}
