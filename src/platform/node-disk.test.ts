@@ -208,3 +208,12 @@ test("a directory that cannot be made is told with the system's reason, however 
   const path = "/proc/etcdx-none/a";
   expect(() => disk.makeDirectory(path, 0o700)).toThrow(`mkdir ${path}: ENOENT`);
 });
+
+test("no zeros follow a close, after which the descriptor may be another file's", async () => {
+  const [disk, root] = [new NodeDisk(), tempDir()];
+  const file = disk.open(`${root}/a`, "create");
+  const filled = file.fillZeros(0, 2 ** 21);
+  file.close();
+  await expect(filled).rejects.toThrow("closed");
+  expect(disk.stat(`${root}/a`)?.size).toBeLessThanOrEqual(2 ** 20);
+});

@@ -24,10 +24,11 @@ import {
 import { FILE_MODE } from "../base/file-modes.ts";
 import { invariant } from "../base/invariant.ts";
 import { syncPath, syncPathAsync } from "../base/sync-path.ts";
+import { ZeroBlocks } from "../base/zero-blocks.ts";
 import { makeDirectories } from "./make-directories.ts";
 import { type WriteJob, WriteThread } from "./write-thread.ts";
 
-/** One write call of `fillZeros`; also the size of the shared block of zeros. */
+/** The largest write of `fillZeros`; also the size of the shared block of zeros. */
 const ZEROS_BYTES = 1 << 20;
 
 const OPEN_FLAGS: Readonly<Record<OpenMode, string>> = {
@@ -60,6 +61,7 @@ class NodeFile implements DiskFile {
   readonly path: string;
   readonly #descriptor: number;
   readonly #zeros: () => Buffer;
+  readonly #zeroBlocks = new ZeroBlocks(() => performance.now());
   /**
    * Operations in the thread pool: the descriptor must stay open until they end, or they could hit
    * another file.
@@ -181,10 +183,14 @@ class NodeFile implements DiskFile {
   }
 
   async fillZeros(position: number, length: number): Promise<void> {
-    const descriptor = this.#open("fill");
-    const end = position + length;
-    let at = position;
-    while (at < end) {
+    for (const { at, bytes } of this.#zeroBlocks.of(position, length))
+      await this.#writeZeros(at, at + bytes);
+  }
+
+  async #writeZeros(position: number, end: number): Promise<void> {
+    for (let at = position; at < end; ) {
+      // After a close between two writes, the descriptor may be another file's.
+      const descriptor = this.#open("fill");
       const size = Math.min(ZEROS_BYTES, end - at);
       await this.#aside("fill", (done) => {
         fs.write(descriptor, this.#zeros(), 0, size, at, (error, count) => {

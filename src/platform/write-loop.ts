@@ -8,6 +8,7 @@ import { failpoint } from "../base/failpoint.ts";
 import { invariant } from "../base/invariant.ts";
 import { errorCode } from "../base/system-error.ts";
 import { waitWhile } from "../base/wait-while.ts";
+import { ZeroBlocks } from "../base/zero-blocks.ts";
 import { collectGarbage } from "./memory.ts";
 import { type Area, after, Word, type WriteControlBlock } from "./write-control-block.ts";
 
@@ -18,6 +19,7 @@ const { words, numbers } = control;
 let area: Area = workerData.area;
 /** Reused, since this thread allocates too little for its garbage to be collected soon. */
 let zeroBlock = new Uint8Array();
+const zeroBlocks = new ZeroBlocks(() => performance.now());
 
 function write(): void {
   const descriptor = words[Word.descriptor] ?? -1;
@@ -49,7 +51,8 @@ function writeReceipt(): void {
 function fill(descriptor: number, position: number, length: number): void {
   try {
     if (zeroBlock.length < length) zeroBlock = new Uint8Array(length);
-    fs.writeSync(descriptor, zeroBlock, 0, length, position);
+    for (const { at, bytes } of zeroBlocks.of(position, length))
+      fs.writeSync(descriptor, zeroBlock, 0, bytes, at);
   } catch {
     // This only makes later syncs slower. If the disk is full, the next record reports it.
   }

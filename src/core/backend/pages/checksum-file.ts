@@ -19,6 +19,7 @@ import type { Disk, DiskFile } from "../../../base/contracts/disk.ts";
 import { crc32c } from "../../../base/crc32c.ts";
 import { FILE_MODE } from "../../../base/file-modes.ts";
 import { errorCode } from "../../../base/system-error.ts";
+import { SMALL_BLOCK_BYTES } from "../../../base/zero-blocks.ts";
 import { PageChecksums } from "./checksums.ts";
 import { CHECKSUM_FILE, PAGE_BYTES, STATE_BYTES } from "./format.ts";
 import { metaOfState } from "./meta.ts";
@@ -178,7 +179,9 @@ export class ChecksumWriter {
   #write(file: DiskFile, bytes: Uint8Array, position: number): void {
     const lastCrc = new Uint32Array(bytes.buffer, position - WORD_BYTES, 1)[0] as number;
     try {
-      file.write(bytes, 0);
+      // The header and the room are overwritten in small parts.
+      for (let at = 0; at < bytes.length; at += SMALL_BLOCK_BYTES)
+        file.write(bytes.subarray(at, at + SMALL_BLOCK_BYTES), at);
       file.datasyncNow();
     } catch (error) {
       file.close();
