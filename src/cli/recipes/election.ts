@@ -11,6 +11,7 @@ import {
   untilFirst,
 } from "../../concurrency/key-queue.ts";
 import { ClientKeys, LostWatcher } from "./client-keys.ts";
+import { revokingIfStopped } from "./lease-session.ts";
 
 /**
  * Campaigns and waits for the election. A stopped candidate withdraws.
@@ -24,7 +25,8 @@ export async function campaign(
 ): Promise<Participant> {
   const keys = new ClientKeys(client, signal);
   const name = encodeText(candidate.name);
-  const joined = await joinQueue(keys, name, lease, encodeText(candidate.proposal));
+  const joining = joinQueue(keys, name, lease, encodeText(candidate.proposal));
+  const joined = await revokingIfStopped(client, lease, signal, joining);
   try {
     await untilFirst(keys, name, joined.revision);
   } catch (error) {

@@ -4,6 +4,7 @@ import { KVService, type ResponseHeader } from "../../api/gen/etcdserverpb.ts";
 import type { Client } from "../../client/index.ts";
 import { joinQueue, untilFirst } from "../../concurrency/key-queue.ts";
 import { ClientKeys } from "./client-keys.ts";
+import { revokingIfStopped } from "./lease-session.ts";
 
 /** An acquired lock: its key, and the header of the final answer. */
 export interface HeldLock {
@@ -31,7 +32,8 @@ export async function acquireLock(
   signal: AbortSignal,
 ): Promise<HeldLock> {
   const keys = new ClientKeys(client, signal);
-  const { key, revision, isFirst, header } = await joinQueue(keys, name, lease);
+  const joined = await revokingIfStopped(client, lease, signal, joinQueue(keys, name, lease));
+  const { key, revision, isFirst, header } = joined;
   if (isFirst) return { key, header };
   try {
     await untilFirst(keys, name, revision);

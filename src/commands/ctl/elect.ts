@@ -8,7 +8,11 @@ import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-
 import { boolFlag } from "../../cli/flags/flag.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { campaign, observe, resign } from "../../cli/recipes/election.ts";
-import { type LeaseSession, openLeaseSession } from "../../cli/recipes/lease-session.ts";
+import {
+  type LeaseSession,
+  openLeaseSession,
+  revokingIfStopped,
+} from "../../cli/recipes/lease-session.ts";
 import { catchStopSignals, type StopSignals } from "../../cli/terminal/stop-signals.ts";
 import type { Client } from "../../client/index.ts";
 
@@ -79,7 +83,8 @@ async function stand(
 ): Promise<number> {
   const leadership = await campaign(client, lease.id, candidate, stop.signal);
   const options = { signal: stop.signal, repeatable: true };
-  const response = await client.call(KVService.range, { key: leadership.key }, options);
+  const reading = client.call(KVService.range, { key: leadership.key }, options);
+  const response = await revokingIfStopped(client, lease.id, stop.signal, reading);
   printAnswer(call.terminal, session.format, session.printer.get, response);
   const end = await Promise.race([
     stop.received.then(() => "stopped"),

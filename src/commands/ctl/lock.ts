@@ -7,7 +7,11 @@ import { openSession, printAnswer, type Session, withClient } from "../../cli/co
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { int64Flag } from "../../cli/flags/flag.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
-import { openLeaseSession } from "../../cli/recipes/lease-session.ts";
+import {
+  type LeaseSession,
+  openLeaseSession,
+  revokingIfStopped,
+} from "../../cli/recipes/lease-session.ts";
 import {
   acquireLock,
   type HeldLock,
@@ -54,7 +58,7 @@ async function run(call: Call): Promise<number> {
       });
       const held = await acquireLock(client, lease.id, encodeText(name), stop.signal);
       if (command.length > 0) return await runLocked(client, held, command);
-      return await hold(call, session, client, { held, lost: lease.lost, stop });
+      return await hold(call, session, client, { held, lease, stop });
     } catch (error) {
       if (!(error instanceof LockSessionExpired)) throw error;
       throw new CommandFailure(ExitCode.error, error.message, { cause: error });
@@ -101,7 +105,7 @@ async function runLocked(
 
 interface Hold {
   readonly held: HeldLock;
-  readonly lost: Promise<void>;
+  readonly lease: LeaseSession;
   readonly stop: StopSignals;
 }
 
@@ -110,10 +114,11 @@ async function hold(
   { terminal }: Call,
   { format, printer }: Session,
   client: Client,
-  { held, lost, stop }: Hold,
+  { held, lease: { id, lost }, stop }: Hold,
 ): Promise<number> {
   const options = { signal: stop.signal, repeatable: true };
-  const response = await client.call(KVService.range, { key: held.key }, options);
+  const reading = client.call(KVService.range, { key: held.key }, options);
+  const response = await revokingIfStopped(client, id, stop.signal, reading);
   if (response.kvs.length === 0) throw new CommandFailure(ExitCode.error, "lock lost on init");
   printAnswer(terminal, format, printer.get, response);
   const end = await Promise.race([stop.received.then(() => "stopped"), lost.then(() => "lost")]);
