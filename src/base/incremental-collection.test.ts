@@ -20,12 +20,14 @@ const PROGRAM = `
     console.log(name, count);
   };
   globalThis.kept = [new Uint8Array(2 ** 25)];
+  await collectIncrementally();
+  kept.push(new Uint8Array(2 ** 25));
   await step("embedded");
   allowIncrementalCollection();
   await step("allowed");
-  await step("unchanged");
   kept.push(new Uint8Array(2 ** 25));
   await step("grown");
+  await step("unchanged");
   clearInterval(alive);`;
 
 test("a thread that takes part collects once after each growth, without a warning", async () => {
@@ -34,5 +36,5 @@ test("a thread that takes part collects once after each growth, without a warnin
     "-e",
     PROGRAM,
   ]);
-  expect(result).toEqual({ stdout: "embedded 0\nallowed 1\nunchanged 1\ngrown 2\n", stderr: "" });
+  expect(result).toEqual({ stdout: "embedded 0\nallowed 0\ngrown 1\nunchanged 1\n", stderr: "" });
 });

@@ -13,7 +13,7 @@ const GROWTH = { bytes: 4 * 1024 * 1024, share: 0.1 };
 
 let channel: BroadcastChannel | undefined;
 /** The least memory since the last collection; undefined during one. */
-let leastBytes: number | undefined = 0;
+let leastBytes: number | undefined = Number.POSITIVE_INFINITY;
 
 /** Without the young generation, which V8 collects often enough. */
 function oldBytes(): number {

@@ -13,9 +13,9 @@ test.each([
   const blocks = new ZeroBlocks(() => nowMs);
   expect([...blocks.of(0, 30_000)]).toHaveLength(4);
   nowMs += pauseMs;
-  const writes = blocks.of(100, 30_000).map(({ at, bytes }) => {
+  const writes = Array.from(blocks.of(100, 30_000), ({ at, bytes }) => {
     nowMs += writeMs;
     return `${at}+${bytes}`;
   });
-  expect([...writes]).toEqual(expected);
+  expect(writes).toEqual(expected);
 });

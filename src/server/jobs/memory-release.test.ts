@@ -98,10 +98,10 @@ test("a heap that is too large to be collected does not prevent trims", async ()
 });
 
 test("members collect incrementally at different times, and only under light load", async () => {
-  const members = [member(0), member(0.5)];
+  const members = [member(0), member(0.625)];
   for (const { run } of members) {
     await run(65, 2000);
-    await run(50, 300);
+    await run(60, 300);
   }
-  expect(members.map(({ load }) => load.incrementalSeconds)).toEqual([[80, 100], [90]]);
+  expect(members.map(({ load }) => load.incrementalSeconds)).toEqual([[90, 120], [97]]);
 });

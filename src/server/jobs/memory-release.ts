@@ -23,7 +23,7 @@ const TRIM = { bytes: 8 * 1024 * 1024, gapMs: 10_000 };
 /** The longest time between trims under light load: memory that is freed, as by closed connections, shows no growth. */
 const TRIM_GAP_MS_MAX = 60_000;
 /** Under light load, threads may collect after one to two times this. It is random, so that members differ. */
-const INCREMENTAL_GAP_MS = 20_000;
+const INCREMENTAL_GAP_MS = 30_000;
 
 export interface MemoryReleaseOptions {
   readonly limitBytes: number;
