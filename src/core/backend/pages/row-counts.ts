@@ -26,9 +26,8 @@ interface Count {
 
 export class RowCounts {
   readonly #pages: LeafReader;
-  /** A page's number determines its slot. They grow with the highest page that was counted. */
+  /** A page's number determines its slot. Only the slots that were used are resident. */
   #slots = new Uint32Array(SLOT_WORDS);
-  #wordsMax = SLOT_WORDS;
 
   /** Remembers next to nothing until `resize`. */
   constructor(pages: LeafReader) {
@@ -36,8 +35,7 @@ export class RowCounts {
   }
 
   resize(bytes: number): void {
-    this.#slots = new Uint32Array(SLOT_WORDS);
-    this.#wordsMax = SLOT_WORDS * Math.max(Math.floor(bytes / SLOT_BYTES), 1);
+    this.#slots = new Uint32Array(SLOT_WORDS * Math.max(Math.floor(bytes / SLOT_BYTES), 1));
   }
 
   /** Counts in the range's direction, and stops after `rowsMax`, by the timer, or at a missing page. */
@@ -108,13 +106,7 @@ export class RowCounts {
   }
 
   #remember(page: number, rows: number): void {
-    let slots = this.#slots;
-    if (SLOT_WORDS * page >= slots.length && slots.length < this.#wordsMax) {
-      // No page has wrapped around yet, so each keeps its slot.
-      slots = new Uint32Array(Math.min(2 * SLOT_WORDS * page, this.#wordsMax));
-      slots.set(this.#slots);
-      this.#slots = slots;
-    }
+    const slots = this.#slots;
     const at = (SLOT_WORDS * page) % slots.length;
     slots[at] = page;
     slots[at + 1] = this.#pages.versionOf(page);

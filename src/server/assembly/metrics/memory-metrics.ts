@@ -49,7 +49,8 @@ export function collectMemory(base: MemberBase, grpc: Pick<GrpcEndpoint, "heldBy
     add("raft_log", state.storage.dataBytes);
     add("write_buffer", backend.bufferedBytes);
     add("responses", grpc.heldBytes);
-    add("other_buffers", bufferBytes - LMDB_BUFFER_BYTES - total);
+    // Row counts are reserved in full, but only 12 bytes for each page of the store are ever resident.
+    add("other_buffers", bufferBytes - LMDB_BUFFER_BYTES - base.memory.rowCountsBytes - total);
     add("heap", heapBytes);
     for (const [owner, bytes] of threadBytes()) add(owner, bytes);
     add("runtime", (anonymousBytes() ?? 0) - total);
