@@ -40,7 +40,17 @@ function runScript(file: string): Promise<void> {
 
 test("every release has its scripts", () => {
   expect(new Set(filesOf(".sh").map(dirname))).toEqual(
-    new Set(["0.1.0-1", "0.1.0-2", "0.1.0-3", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"]),
+    new Set([
+      "0.1.0-1",
+      "0.1.0-2",
+      "0.1.0-3",
+      "0.2.0",
+      "0.3.0",
+      "0.4.0",
+      "0.5.0",
+      "0.6.0",
+      "0.7.0",
+    ]),
   );
 });
 
