@@ -3,6 +3,7 @@
 // See bench/README.md.
 
 import type { ServerCommand } from "../test/support/harness/server-command.ts";
+import { DEVICE_ROWS, deviceWrites } from "./device-writes.ts";
 import type { Options } from "./options.ts";
 import { headRowOf, partOf, rowsOf } from "./pages.ts";
 import { caption, type Figure, prefixTable, valueIn } from "./report.ts";
@@ -14,6 +15,7 @@ import { figuresByPeriod, periodText, STEADY_ROWS } from "./steady-state.ts";
 /** After the first minute, that is one compaction, one revoke of a lease, and three lists. */
 const DURATION_SECONDS = 90;
 const SETUP_SECONDS = 15;
+export const WRITTEN_ROW = `whole run: ${DEVICE_ROWS.deviceBytes}`;
 const LOGGED_ROWS = [STEADY_ROWS.writeP99, STEADY_ROWS.cpu, STEADY_ROWS.failures];
 
 const nodesText = (nodes: number) => `${nodes.toLocaleString("en-US")} nodes`;
@@ -27,10 +29,13 @@ async function measure(command: ServerCommand, nodes: number, options: Options):
   try {
     await using cleanup = new AsyncDisposableStack();
     const plane = await Plane.create(command, nodes, options, cleanup);
+    const [beganMs, before] = [performance.now(), deviceWrites(options.parentDir)];
     await Plane.run([plane], duration / WINDOW_SECONDS, options);
+    const bytes = deviceWrites(options.parentDir).deviceBytes - before.deviceBytes;
+    const written = { row: WRITTEN_ROW, value: bytes / (performance.now() - beganMs) };
     await plane.endLoad();
     await plane.verify();
-    figures = figuresByPeriod(plane.windows, duration);
+    figures = [...figuresByPeriod(plane.windows, duration), written];
     const text = (row: string) => `${row}: ${Math.round(valueIn([figures], 0, row))}`;
     console.error(`  ${name}: ${LOGGED_ROWS.map(text).join("; ")}`);
   } catch (error) {

@@ -3,88 +3,83 @@
 // those may run separately.
 
 import { MEDIAN_ROW } from "./cluster/main.ts";
-import { readCurve } from "./curve.ts";
+import { WRITTEN_ROW } from "./curve.ts";
+import { DAY_ROWS } from "./day/probed-cluster.ts";
 import { type Cells, partOf, rowsOf, table } from "./pages.ts";
 import { NOT_KNOWN } from "./report.ts";
 import { STEADY_ROWS } from "./steady-state.ts";
 
-const { cpu, writeP99, failures } = STEADY_ROWS;
-const LOAD =
-  "Three members serve a simulated Kubernetes control plane, after a warm-up. The table omits results that are too noisy to compare.";
-const CHART = "![Write p99 and CPU time of etcdx and etcd against the load.](bench/curve.svg)";
-const DISTANT = {
-  heading: "### distant-50ms",
-  row: "one caller at a follower: put, ms",
-  text: "[distant members](docs/tuning.md#distant-members), 50 ms round trip, `--follower-commit`: one put at a follower, ms",
+/** Each row of the README, and its names in the benchmark. */
+const ROWS: Readonly<Record<string, readonly string[]>> = {
+  "CPU time of all members, millicores": [STEADY_ROWS.cpu],
+  "Memory of a member, MiB": [DAY_ROWS.memory, STEADY_ROWS.memory],
+  "Written to the disks, kB/s": [DAY_ROWS.deviceBytes, WRITTEN_ROW],
+  "A typical write, ms": [STEADY_ROWS.writeMedian],
+  "A slow write (p99), ms": [STEADY_ROWS.writeP99],
+  "A slow read (p99), ms": [STEADY_ROWS.readP99],
+  "A list of all pods, ms": [STEADY_ROWS.list],
 };
+const CLUSTERS = [
+  { title: "Small: 100 nodes", part: "day", head: "three members, minutes" },
+  { title: "Large: 2,000 nodes", part: "curve", head: "2,000 nodes" },
+];
 
-const isKnown = ([, , , ratio = ""]: Cells): boolean => !ratio.endsWith(NOT_KNOWN);
+const numberOf = (cell = "") => Number.parseFloat(cell.replace(/[*,]/g, ""));
+const ratioOf = ([, own, etcd]: Cells) => numberOf(own) / numberOf(etcd);
+const withoutNode = (text: string): string => text.replace(/, Node \S+$/, "");
 
 /** The row with the highest ratio if `sign` is 1, and with the lowest if it is -1. */
 function extreme(rows: readonly Cells[], sign: 1 | -1): Cells | undefined {
-  const ratio = ([, , , cell = ""]: Cells) => sign * Number.parseFloat(cell.replace("**", ""));
-  return rows.filter((row) => !Number.isNaN(ratio(row))).sort((a, b) => ratio(b) - ratio(a))[0];
+  const known = rows.filter((row) => Number.isFinite(ratioOf(row)) && !row[3]?.endsWith(NOT_KNOWN));
+  return known.sort((a, b) => sign * (ratioOf(b) - ratioOf(a)))[0];
 }
 
-function named(name: string, row: Cells | undefined): Cells[] {
-  return row ? [[name, ...row.slice(1)]] : [];
+function cellOf(row: Cells | undefined, isWorst: boolean): string {
+  if (row === undefined) return "not measured";
+  const [, own, etcd, ratio] = row;
+  const text = `${own} / ${etcd}${ratio && !ratio.startsWith("**") ? " †" : ""}`;
+  return isWorst ? `**${text}**` : text;
 }
 
-function curveRows({ loads }: ReturnType<typeof readCurve>): Cells[] {
-  const all = loads.flatMap(({ nodes, rows }) =>
-    rows.map(([name = "", ...cells]) => {
-      // Latencies omit failed requests, so those of either server are shown.
-      const hasFailures = name.endsWith(failures) && cells.slice(0, 2).some((cell) => cell !== "0");
-      const isShown =
-        hasFailures || ((name === cpu || name === writeP99) && isKnown([name, ...cells]));
-      return {
-        row: [`${nodes.toLocaleString("en-US")} Kubernetes nodes: ${name}`, ...cells],
-        isShown,
-      };
-    }),
-  );
-  const rows = all.map(({ row }) => row);
-  const worst = extreme(rows.filter(isKnown), 1);
+function clusterRows(clusters: readonly (readonly Cells[])[]): Cells[] {
+  const worst = clusters.map((rows) => extreme(rows, 1));
+  // Latencies omit failed requests, so those of either server are shown.
+  const hasFailures = ([name = "", own, etcd]: Cells) =>
+    name.includes(STEADY_ROWS.failures) && numberOf(own) + numberOf(etcd) > 0;
+  const shown = new Map(Object.entries(ROWS));
+  for (const row of clusters.flat().filter((it) => worst.includes(it) || hasFailures(it))) {
+    const [name = ""] = row;
+    if (!Object.values(ROWS).flat().includes(name)) shown.set(name, [name]);
+  }
+  return [...shown].map(([title, names]) => {
+    const found = clusters.map((rows) => rows.find(([name = ""]) => names.includes(name)));
+    return [title, ...found.map((row) => cellOf(row, worst.includes(row)))];
+  });
+}
+
+function saturation(rows: readonly Cells[]): string[] {
+  const [middle, worst] = [rows.find(([name]) => name === MEDIAN_ROW), extreme(rows, -1)];
+  if (middle === undefined || worst === undefined) return [];
+  const times = (row: Cells) => numberOf(row[3]).toFixed(2);
   return [
-    ...all.flatMap(({ row, isShown }) => (isShown && row !== worst ? [row] : [])),
-    ...named(`worst row, at ${worst?.[0]}`, worst),
+    `At full load, the median throughput of ${rows.length - 1} workloads is ${times(middle)} times etcd's; the worst, \`${worst[0]}\`, has ${times(worst)}.`,
   ];
 }
-
-function workloadRows(rows: readonly Cells[]): Cells[] {
-  const slowest = extreme(rows.filter(isKnown), -1);
-  const middle = rows.find(([name]) => name === MEDIAN_ROW);
-  return [
-    ...named(`saturation: median throughput of ${rows.length - 1} workloads`, middle),
-    ...named(`saturation, worst row: \`${slowest?.[0]}\`, operations/s`, slowest),
-  ];
-}
-
-/** The subject with its flag, and etcd. The columns of the subject without the flag are left out. */
-function distantRows(rows: readonly Cells[]): Cells[] {
-  return rows
-    .filter(([name]) => name === DISTANT.row)
-    .map(([, own = "", , etcd = "", , ratio = ""]) => [DISTANT.text, own, etcd, ratio]);
-}
-
-const withoutNode = (text: string): string => text.replace(/, Node \S+$/, "");
 
 /** It has only the parts that were measured on this machine, with any version of Node. */
 export function headline(page: string, machine: string): string {
   const cpus = withoutNode(machine);
-  const isHere = (caption: string) => withoutNode(caption).endsWith(` on ${cpus}`);
-  const curve = readCurve(page);
-  const [caption = "", workloads = ""] = partOf(page, "workloads").trim().split("\n\n");
-  const [, distant = ""] = page.split(`${DISTANT.heading}\n\n`);
-  const [distantCaption = "", distantTable = ""] = distant.split("\n\n");
-  const shared = `Servers and clients share one machine (CPUs: ${cpus}).`;
-  const rows = [
-    ...(isHere(curve.caption) ? curveRows(curve) : []),
-    ...(isHere(caption) ? workloadRows(rowsOf(workloads)) : []),
-    ...(isHere(distantCaption) ? distantRows(rowsOf(distantTable)) : []),
-  ];
+  const rowsIn = (part: string, head: string): Cells[] => {
+    const [caption = "", ...tables] = partOf(page, part).trim().split("\n\n");
+    const isHere = withoutNode(caption).endsWith(` on ${cpus}`);
+    return rowsOf(tables.find((text) => isHere && text.startsWith(`| ${head}`)) ?? "");
+  };
   return [
-    ...(isHere(curve.caption) ? [`${shared} ${LOAD}`, CHART] : [shared]),
-    table(["", "etcdx", "etcd", "ratio (95 % interval)"], rows),
+    `Three members serve a simulated Kubernetes cluster, and share one machine with it (${cpus}).`,
+    table(
+      ["etcdx / etcd", ...CLUSTERS.map(({ title }) => title)],
+      clusterRows(CLUSTERS.map(({ part, head }) => rowsIn(part, head))),
+    ),
+    ...saturation(rowsIn("workloads", "")),
   ].join("\n\n");
 }

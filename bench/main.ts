@@ -57,7 +57,7 @@ const PARTS: Record<Options["parts"][number], Part> = {
 function publish(part: string, section: string): void {
   updatePage(PAGE, (page) => replacePart(page, part, () => section));
   if (part === "curve") updatePage(CHART, () => curveChart(readPage(PAGE)));
-  if (!["curve", "workloads", "distant"].includes(part)) return;
+  if (!["day", "curve", "workloads"].includes(part)) return;
   const table = headline(readPage(PAGE), MACHINE);
   updatePage(README, (page) => replacePart(page, "results", () => table));
 }

@@ -5,6 +5,7 @@ import { get } from "node:http";
 import { join } from "node:path";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import { mayMount, SmallDisk } from "../../test/support/harness/small-disk.ts";
+import { DEVICE_ROWS } from "../device-writes.ts";
 import type { Options } from "../options.ts";
 import type { Figure } from "../report.ts";
 import { newDirectory } from "../starts.ts";
@@ -22,8 +23,7 @@ const LATENCY_ROWS: readonly string[] = [writeMedian, writeP99, readP99, eventP9
 
 export const DAY_ROWS = {
   memory: "peak anonymous memory of a member, MiB",
-  deviceBytes: "written to the device, kB/s",
-  flushes: "flushes of the device, 1/s",
+  ...DEVICE_ROWS,
 };
 
 /** The state at the start, or at the end of a minute. */
@@ -70,7 +70,7 @@ export class ProbedCluster {
   mark(): void {
     const { pids, windows } = this.plane;
     this.#sampleMemory();
-    const usage = usageOf(pids, this.#directory);
+    const usage = usageOf(pids, mayMount ? this.#directory : undefined);
     this.#marks.push({ ...this.#current, usage, windows: windows.length });
     this.#current = { peakMegabytes: 0, failedProbes: 0 };
   }

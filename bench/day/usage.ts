@@ -2,17 +2,13 @@
 // What members, with their child processes, have used so far.
 
 import { readdirSync, readFileSync } from "node:fs";
-import { basename } from "node:path";
 import {
   exitedChildrenCpuMicros,
   processCpuMicros,
 } from "../../test/support/harness/process-cpu.ts";
+import { deviceWrites } from "../device-writes.ts";
 import { anonymousMegabytes } from "../process-memory.ts";
 import { sum } from "../statistics.ts";
-
-const SECTOR_BYTES = 512;
-/** Positions in /sys/block/DEVICE/stat. */
-const DEVICE_FIELD = { writtenSectors: 6, flushes: 15 };
 
 /** A thread or a child process can exit while it is read. */
 function orElse<T>(read: () => T, fallback: T): T {
@@ -36,14 +32,9 @@ function withDescendants(pid: number): number[] {
 
 export const memberMegabytes = (pid: number) => sum(withDescendants(pid).map(anonymousMegabytes));
 
-/** The device's counters are NaN unless `directory` is a mount point. */
-export function usageOf(members: readonly number[], directory: string) {
+/** The device's counters are NaN without a `directory`. */
+export function usageOf(members: readonly number[], directory: string | undefined) {
   const pids = members.flatMap(withDescendants);
-  const mounts = textOf("/proc/mounts").split("\n");
-  const [device = ""] = mounts.find((line) => line.includes(` ${directory} `))?.split(" ") ?? [];
-  const fields = textOf(`/sys/block/${basename(device)}/stat`)
-    .trim()
-    .split(/\s+/);
   const micros = (pid: number) => processCpuMicros(pid) + exitedChildrenCpuMicros(pid);
   const sleeps = (thread: string) => fieldOf(`${thread}/status`, "voluntary_ctxt_switches");
   return {
@@ -51,8 +42,7 @@ export function usageOf(members: readonly number[], directory: string) {
     cpuMicros: sum(pids.map((pid) => orElse(() => micros(pid), 0))),
     wakeUps: sum(members.flatMap(threadsOf).map(sleeps)),
     countedBytes: sum(pids.map((pid) => fieldOf(`/proc/${pid}/io`, "write_bytes"))),
-    deviceBytes: SECTOR_BYTES * Number(fields[DEVICE_FIELD.writtenSectors]),
-    flushes: Number(fields[DEVICE_FIELD.flushes]),
+    ...deviceWrites(directory),
   };
 }
 

@@ -77,7 +77,7 @@ const P99_COLUMN = HEAD.indexOf("p99, ms");
 const LEASES_COLUMN = HEAD.indexOf("leases lost");
 
 /** The values of the subject and the reference in a cell. */
-export function valuesOf(cell = ""): [number, number] {
+function valuesOf(cell = ""): [number, number] {
   const [, subject, reference] = /([\d.]+) \/ ([\d.]+)/.exec(cell) ?? [];
   return [Number(subject), Number(reference)];
 }

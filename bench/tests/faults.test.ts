@@ -124,11 +124,15 @@ test("the README has the figures of each server in its own column", () => {
     reference: outcome({ failedPercent: 20 }),
     subject: outcome({ failedPercent: 15.5 }),
     redirecting: outcome({ failedPercent: 0.4 }),
+    early: outcome({ p99Millis: 7 }),
   };
-  const results = { go: [{ name: "kill-leader", outcomes }], kubernetes: [] };
-  const page = mergeComparisons(EMPTY_PAGE, results, ["kill-leader"], "here");
-  const [crash, pause] = rowsOf(faultHeadline(page));
-  expect(crash).toEqual(["crashes", "20 %, 0.1 s", "15.5 %, 0.1 s", "0.4 %, 0.1 s"]);
+  const names = ["partition-leader", "early-slow-wal-leader"] as const;
+  const [go, early] = [[{ name: names[0], outcomes }], [{ name: names[1], outcomes }]];
+  const page = mergeComparisons(EMPTY_PAGE, { go, early, kubernetes: [] }, names, "here");
+  const [, slow, , partition, pause] = rowsOf(faultHeadline(page));
+  const plain = ["20 %, 9 ms, 0.1 s", "15.5 %, 9 ms, 0.1 s"];
+  expect(partition?.slice(1)).toEqual([...plain, "`--redirect-clients`: 0.4 %, 9 ms, 0.1 s"]);
+  expect(slow?.slice(1)).toEqual([...plain, "`--early-apply`: 0 %, 7 ms, 0.1 s"]);
   expect(pause).toContain("not measured");
 });
 

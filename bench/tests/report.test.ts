@@ -77,69 +77,46 @@ function pageWithCurve(): string {
     [`<!-- ${name} -->`, caption("A load", curve), ...texts, `<!-- end of ${name} -->\n`].join(
       "\n\n",
     );
+  const last = "three members, minutes 16 to 20";
+  const day = comparisonOf(
+    {
+      [`${last}: CPU time of all members, ms/s`]: [160, 140],
+      [`${last}: written to the device, kB/s`]: [900, 1500],
+      [`${last}: flushes of the device, 1/s`]: [90, 30],
+    },
+    [1],
+  );
   return (
+    part("day", prefixTable(day, last)) +
     part("curve", ...tables) +
     part("workloads", measureTable(workloads, ["x", "y", "skipped", "z"], "ops"))
   );
 }
 
-test("the README has the known ratios of the curve, the worst rows, and only figures of one machine", () => {
-  const page = pageWithCurve();
-  const rows = [
-    ["400 Kubernetes nodes: CPU time of all members, ms/s", "300", "100", "**3.00 (2.93–3.08)**"],
-    ["400 Kubernetes nodes: write, p99, ms", "20", "10", "**2.00 (1.95–2.05)**"],
-    [
-      "2,000 Kubernetes nodes: CPU time of all members, ms/s",
-      "600",
-      "600",
-      "1.00 (0.98–1.03), level",
-    ],
-    ["2,000 Kubernetes nodes: write, p99, ms", "20", "50", "**0.40 (0.39–0.41)**"],
-    [
-      "5,000 Kubernetes nodes: CPU time of all members, ms/s",
-      "1,200",
-      "1,500",
-      "**0.80 (0.78–0.82)**",
-    ],
-    ["5,000 Kubernetes nodes: write, p99, ms", "50", "200", "**0.25 (0.24–0.26)**"],
-    ["worst row, at 2,000 Kubernetes nodes: get, p99, ms", "12", "1", "**12.00 (11.71–12.30)**"],
-    ["saturation: median throughput of 3 workloads", "", "", "**3.00 (2.93–3.08)**"],
-    ["saturation, worst row: `y`, operations/s", "1", "2", "**0.50 (0.49–0.51)**"],
-  ];
-  expect(rowsOf(headline(page, MACHINE))).toEqual(rows);
-  expect(rowsOf(headline(page.replace(MACHINE, "2 × Z80"), MACHINE))).toEqual(rows.slice(7));
-  expect(rowsOf(headline(page.replace(process.versions.node, "26.0.0"), MACHINE))).toEqual(rows);
-  const unknown = ratioCell([0.1, 0.4, 1.2]);
-  expect(unknown).toMatch(/\), not known$/);
-  const noisy = page.replace("**3.00 (2.93–3.08)**", unknown);
-  expect(rowsOf(headline(noisy, MACHINE))).toEqual(rows.slice(1));
-  const failed = page.replace("| failed requests | 0 |", "| failed requests | 7 |");
-  const shown = rowsOf(headline(failed, MACHINE));
-  expect(shown[2]).toEqual(["400 Kubernetes nodes: failed requests", "7", "0", ""]);
-  const ofBoth = page.replace(
-    "| failed requests | 0 | 0 |  |",
-    `| failed requests | 7 | 3 | ${unknown} |`,
-  );
-  expect(rowsOf(headline(ofBoth, MACHINE))[2]).toEqual([
-    "400 Kubernetes nodes: failed requests",
-    "7",
-    "3",
-    unknown,
+test("the README has both clusters, and the worst row of each", () => {
+  const text = headline(pageWithCurve(), MACHINE);
+  const none = "not measured";
+  expect(rowsOf(text).filter(([, small, large]) => small !== large)).toEqual([
+    ["CPU time of all members, millicores", "160 / 140", "600 / 600 †"],
+    ["Written to the disks, kB/s", "900 / 1,500", none],
+    ["A slow write (p99), ms", none, "20 / 50"],
+    ["A slow read (p99), ms", none, "**12 / 1**"],
+    ["flushes of the device, 1/s", "**90 / 30**", none],
   ]);
-  const ofEtcd = page.replace("| failed requests | 0 | 0 |", "| failed requests | 0 | 7 |");
-  expect(rowsOf(headline(ofEtcd, MACHINE))[2]).toEqual([
-    "400 Kubernetes nodes: failed requests",
-    "0",
-    "7",
-    "",
-  ]);
+  expect(text).toContain("3 workloads is 3.00 times etcd's; the worst, `y`, has 0.50.");
 });
 
-test("the README compares distant members with the flag and etcd", () => {
-  const distant = comparisonOf({ "one caller at a follower: put, ms": [50, 200, 100] });
-  const parts = ["### distant-50ms", caption("Medians", distant), comparisonTable(distant)];
-  const row = rowsOf(headline(pageWithCurve() + parts.join("\n\n"), MACHINE)).at(-1);
-  expect(row).toEqual([expect.stringMatching(/distant/), "50", "100", "**0.50 (0.49–0.51)**"]);
+test("the README has only figures of one machine, and no worst row that is too noisy", () => {
+  const page = pageWithCurve();
+  const changed = (from: string, to: string) => headline(page.replace(from, to), MACHINE);
+  expect(rowsOf(changed(MACHINE, "2 × Z80"))[0]?.slice(1)).toEqual(["not measured", "600 / 600 †"]);
+  expect(changed(process.versions.node, "26.0.0")).toBe(headline(page, MACHINE));
+  expect(changed("**12.00 (11.71–12.30)**", ratioCell([0.1, 0.4, 1.2]))).toContain("| 12 / 1 † |");
+});
+
+test.each(["7 | 0", "0 | 7"])("the README shows the failed requests %s", (cells) => {
+  const page = pageWithCurve().replaceAll("failed requests | 0 | 0", `failed requests | ${cells}`);
+  expect(rowsOf(headline(page, MACHINE)).at(-1)?.[2]).toBe(cells.replace("|", "/"));
 });
 
 test("each point of the chart is at the labels of its load and its value", () => {
