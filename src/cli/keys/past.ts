@@ -55,6 +55,8 @@ async function* watchOnce(
   createRequest: Init<WatchCreateRequest>,
   { deadlineMs = Number.POSITIVE_INFINITY, quietMs = 0, ...options }: PastOptions,
 ): AsyncGenerator<WatchResponse> {
+  // Waiting for silence does not count against the timeout.
+  deadlineMs += quietMs;
   const patienceMs = deadlineMs - Date.now();
   let current = 0;
   if ((createRequest.startRevision ?? 0) > 1) {
