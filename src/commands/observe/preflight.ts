@@ -153,6 +153,8 @@ async function voterProblems(clusterId: string, voters: readonly Member[], confi
       return `cannot be reached (${cause}): check that it runs, the firewalls, and the --peer-… certificates`;
     const version = (await fetchVersions(client, peerUrls))?.server ?? "";
     if (isBefore35(version)) return `runs etcd ${version}: upgrade it to 3.5 first`;
+    if (version === "3.5.0")
+      return "runs etcd 3.5.0, which can fail at each start after a member has left: upgrade it to a later 3.5 first";
     if (await readsLinearizably(client, peerUrls)) return undefined;
     return "serves no linearizable read: find the cause with etcdx doctor";
   };

@@ -1,16 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { oldestCommands } from "../../support/harness/server-command.ts";
+import { oldestCommands, type ServerCommand } from "../../support/harness/server-command.ts";
 import { runEtcdx } from "../etcdx-process.ts";
 import { ObservedCluster } from "./observed-cluster.ts";
 
-test.each(oldestCommands())("a compacted delete is undone in $name", async (voter) => {
+const [FIRST_3_5, FIRST_3_6] = oldestCommands() as [ServerCommand, ServerCommand];
+
+async function clusterOf(voter: ServerCommand) {
   const observed = await ObservedCluster.create([voter]);
   const ctl = (line: string) =>
     runEtcdx(
       `ctl --endpoints=${observed.cluster.endpoints} --command-timeout=30s ${line}`.split(" "),
     );
+  return { observed, ctl };
+}
+
+test("no observer joins etcd 3.5.0, which might not start after it has left", async () => {
+  const { observed } = await clusterOf(FIRST_3_5);
+  observed.begin();
+  await observed.logged("runs etcd 3.5.0");
+  expect(await observed.exitCode()).toBe(1);
+  expect(await observed.learners()).toEqual([]);
+});
+
+test("a delete is undone in etcd 3.5.0, after a wait that is no timeout", async () => {
+  const { observed, ctl } = await clusterOf(FIRST_3_5);
+  const revision = await observed.put("/app/a", "before");
+  await ctl("del --prefix /app/");
+  const { stderr } = await ctl(`undo --prefix /app/ --to ${revision} --yes --command-timeout=2s`);
+  expect(stderr).toContain("where its history ends");
+  expect((await ctl("get /app/a")).stdout).toBe("/app/a\nbefore\n");
+});
+
+test("a compacted delete is undone in etcd 3.6.0", async () => {
+  const { observed, ctl } = await clusterOf(FIRST_3_6);
   await observed.start();
   await observed.restorable();
   const revision = await observed.put("/app/a", "before");
@@ -20,6 +44,6 @@ test.each(oldestCommands())("a compacted delete is undone in $name", async (vote
   const { stderr } = await ctl(
     `undo --prefix /app/ --to ${revision} --from ${observed.backups} --yes`,
   );
-  expect(stderr.includes("where its history ends")).toBe(voter.name === "etcd 3.5.0");
+  expect(stderr).not.toContain("where its history ends");
   expect((await ctl("get /app/a")).stdout).toBe("/app/a\nbefore\n");
 });
