@@ -64,7 +64,7 @@ export class Proposer<P extends Proposal> {
     if (this.#attempts.areBefore(appliedTerm)) this.#onLost(this.#attempts.close());
     const mustWait = this.#mustWait(status);
     if (this.#unproposedLeaders.length > 0) this.#proposeLeaders(status, mustWait);
-    if (this.#hasUrgent && mustWait) this.#dropUrgent();
+    if (this.#hasUrgent && mustWait) this.#proposeUrgent();
     this.#hasUrgent = false;
     const hasChanges = this.#unproposedChanges.length > 0 && status.leader !== NONE;
     if (this.#haveWaited && (!mustWait || hasChanges)) this.#forgetAbandoned();
@@ -147,9 +147,13 @@ export class Proposer<P extends Proposal> {
     else this.#drop(proposals);
   }
 
-  #dropUrgent(): void {
-    this.#drop(this.#unproposed.filter(cannotWait));
-    this.#forgetAbandoned();
+  /** They overtake the writes that wait. Raft drops them without a leader, and during a transfer. */
+  #proposeUrgent(): void {
+    const urgent = this.#unproposed.filter(cannotWait);
+    this.#unproposed = this.#unproposed.filter((proposal) => !cannotWait(proposal));
+    if (urgent.length === 0) return;
+    if (this.#options.raft.proposeInTerm(urgent.map(({ data }) => data)) !== "ok")
+      this.#drop(urgent);
   }
 
   #forgetAbandoned(): void {

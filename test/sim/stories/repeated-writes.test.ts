@@ -259,7 +259,7 @@ test("a write that cannot wait is forwarded, but not repeated", () =>
     expect([put.outcome?.kind, versionAt(asker)]).toEqual(["unserved", 1]);
   }));
 
-test("a write that cannot wait is dropped behind an undecided one, which is repeated", () =>
+test("a write that cannot wait overtakes an undecided one, which is repeated", () =>
   story(3, async (cluster) => {
     const { old, asker, third } = await roles(cluster);
     proposalsTo(cluster, old);
@@ -270,12 +270,11 @@ test("a write that cannot wait is dropped behind an undecided one, which is repe
     cluster.world.operator.transfer(third);
     await cluster.until(() => asker.member?.replica.status.leader === third.id, "a new leader");
     const put = putAtOnce(asker);
-    await cluster.run(10);
-    expect(put.outcome).toEqual({ kind: "unserved", reason: "dropped" });
+    await cluster.until(() => versionAt(third) === 1, "the new leader has applied it");
     isHeld = false;
-    await answers(cluster, first);
+    await answers(cluster, first, put);
     await cluster.run(500);
-    expect([first.outcome?.kind, versionAt(asker)]).toEqual(["put", 0]);
+    expect([first.outcome?.kind, put.outcome?.kind, versionAt(asker)]).toEqual(["put", "put", 1]);
   }));
 
 test.each([{}, SWITCHED_OFF])(
