@@ -109,3 +109,10 @@ test.each<[string, Change, string | undefined]>([
   expect(alarm?.summary).toContain("full store");
   expect(alarm?.remedy?.command.split(" ")[2]).toBe(expected);
 });
+
+test("if the pages in use do not fit twice, a defragmentation is named before the deletion of keys", () => {
+  const metrics = { disk: { usedBytes: 7e8, limitBytes: 1e9 }, pagesBytes: 4e8 };
+  const { findings } = diagnose(factsWith([{ metrics }]));
+  const found = findings.find(({ summary }) => summary.includes("second copy"));
+  expect(found?.advice).toMatch(/try defrag first.*Delete keys/);
+});

@@ -295,7 +295,9 @@ export const copySpace = eachWith("metrics", (member, { disk, pagesBytes, isCopy
     member,
     (after) => freeOf(after) >= secondCopyBytes(pagesBytes),
   );
-  return { severity: "warning", summary, evidence, ...DISK_STEPS, advice: STORE_ADVICE, remedy };
+  // No metric shows half-empty pages, whose copy may fit.
+  const advice = remedy ? STORE_ADVICE : `After a large delete, try defrag first. ${STORE_ADVICE}`;
+  return { severity: "warning", summary, evidence, ...DISK_STEPS, advice, remedy };
 });
 
 export const prefixQuotas = eachWith("metrics", (_, { prefixes }) => {
