@@ -110,9 +110,13 @@ test.each<[string, Change, string | undefined]>([
   expect(alarm?.remedy?.command.split(" ")[2]).toBe(expected);
 });
 
-test("if the pages in use do not fit twice, a defragmentation is named before the deletion of keys", () => {
-  const metrics = { disk: { usedBytes: 7e8, limitBytes: 1e9 }, pagesBytes: 4e8 };
-  const { findings } = diagnose(factsWith([{ metrics }]));
+test.each([
+  [3e8, "1", true],
+  [5e6, "1", false],
+  [3e8, undefined, false],
+])("with %d bytes for a copy and the leader %s, defrag is worth a try: %s", (free, leader, is) => {
+  const metrics = { disk: { usedBytes: 1e9 - free, limitBytes: 1e9 }, pagesBytes: 4e8 };
+  const { findings } = diagnose(factsWith([{ metrics }], { leader }));
   const found = findings.find(({ summary }) => summary.includes("second copy"));
-  expect(found?.advice).toMatch(/try defrag first.*Delete keys/);
+  expect(found?.advice.includes("try defrag first")).toBe(is);
 });

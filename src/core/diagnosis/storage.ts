@@ -296,7 +296,8 @@ export const copySpace = eachWith("metrics", (member, { disk, pagesBytes, isCopy
     (after) => freeOf(after) >= secondCopyBytes(pagesBytes),
   );
   // No metric shows half-empty pages, whose copy may fit.
-  const advice = remedy ? STORE_ADVICE : `After a large delete, try defrag first. ${STORE_ADVICE}`;
+  const mayFit = !remedy && facts.leader !== undefined && freeOf(disk) > DEFRAGMENT_SPARE_BYTES;
+  const advice = mayFit ? `After a large delete, try defrag first. ${STORE_ADVICE}` : STORE_ADVICE;
   return { severity: "warning", summary, evidence, ...DISK_STEPS, advice, remedy };
 });
 
