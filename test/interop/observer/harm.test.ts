@@ -224,14 +224,16 @@ describe.each([...RELEASES, etcdxCommand()])("$name", (voter) => {
         /no voter lists this observer|does not continue|permanently removed/,
       );
 
+      const timelines = async () => {
+        const list = await runEtcdx(["util", "snapshot", "list", observed.backups, "-w", "json"]);
+        return new Set(list.stdout.match(/(?<="timeline": ?")[^"]+/g));
+      };
+      const [old] = await timelines();
       await runEtcdx(observed.words("--leave"));
       rmSync(join(observed.dataDir, "member"), { recursive: true });
       await observed.start();
       await observed.restorable();
-      const list = await runEtcdx(["util", "snapshot", "list", observed.backups, "-w", "json"]);
-      const timelines = new Set(list.stdout.match(/(?<="timeline": ?")[^"]+/g));
-      expect(timelines.size).toBe(2);
-      const [old] = [...timelines].sort();
+      expect((await timelines()).size).toBe(2);
       const replay = `util snapshot restore --from ${observed.backups} --timeline ${old} --to latest --data-dir ${tempDir()}/d`;
       expect((await runEtcdx(replay.split(" "))).stderr).toContain(`to revision ${revision} (`);
     },

@@ -95,7 +95,7 @@ export class SnapshotPacing {
     const { clock, logger } = this.#base;
     this.#silentUntilMs = this.#nextAttemptMs;
     logger.log("warn", CALLER, "the observer pauses before it takes another Raft snapshot", {
-      pause: durationText(Math.round(this.#silentUntilMs - clock.monotonicMs())),
+      pause: durationText(1000 * Math.ceil((this.#silentUntilMs - clock.monotonicMs()) / 1000)),
       "next-step": `to end the pause once the cause is gone, delete ${this.#path} and restart`,
     });
   }
