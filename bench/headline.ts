@@ -6,7 +6,6 @@ import { MEDIAN_ROW } from "./cluster/main.ts";
 import { WRITTEN_ROW } from "./curve.ts";
 import { DAY_ROWS } from "./day/probed-cluster.ts";
 import { type Cells, partOf, rowsOf, table } from "./pages.ts";
-import { NOT_KNOWN } from "./report.ts";
 import { STEADY_ROWS } from "./steady-state.ts";
 
 /** Each row of the README, and its names in the benchmark. */
@@ -30,7 +29,7 @@ const withoutNode = (text: string): string => text.replace(/, Node \S+$/, "");
 
 /** The row with the highest ratio if `sign` is 1, and with the lowest if it is -1. */
 function extreme(rows: readonly Cells[], sign: 1 | -1): Cells | undefined {
-  const known = rows.filter((row) => Number.isFinite(ratioOf(row)) && !row[3]?.endsWith(NOT_KNOWN));
+  const known = rows.filter((row) => Number.isFinite(ratioOf(row)));
   return known.sort((a, b) => sign * (ratioOf(b) - ratioOf(a)))[0];
 }
 
