@@ -5,7 +5,7 @@ import { type Cells, MACHINE, table } from "./pages.ts";
 import { estimate, geometricMean, isLevel, mean, SAMPLES_MIN } from "./statistics.ts";
 
 export const LEVEL = "level";
-const NOT_KNOWN = "not known";
+export const NOT_KNOWN = "not known";
 /** An interval that includes 1, but also this ratio or its inverse, does not show that two servers are alike. */
 const LEVEL_RATIO_MAX = 1.5;
 
