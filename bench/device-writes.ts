@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { existsSync, readFileSync, statSync } from "node:fs";
+import { deviceNumbers } from "../src/platform/device-numbers.ts";
 
 const SECTOR_BYTES = 512;
 /** Positions in a device's file `stat`. */
@@ -12,9 +13,8 @@ export const DEVICE_ROWS = {
 };
 
 function fieldsOf(directory: string): string[] {
-  // Linux puts the major number between the two parts of the minor one.
-  const { dev } = statSync(directory);
-  const path = `/sys/dev/block/${(dev >>> 8) & 0xfff}:${(dev & 0xff) | ((dev >>> 12) & 0xfff00)}/stat`;
+  const { dev } = statSync(directory, { bigint: true });
+  const path = `/sys/dev/block/${deviceNumbers(dev).join(":")}/stat`;
   return existsSync(path) ? readFileSync(path, "latin1").trim().split(/\s+/) : [];
 }
 

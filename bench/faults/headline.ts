@@ -2,7 +2,7 @@
 // The README's table of faults. It is derived from bench/fault-comparison.md, whose rows may run separately.
 
 import { partOf, rowsOf, table } from "../pages.ts";
-import { HEAD } from "./report.ts";
+import { HEAD, valuesOf } from "./report.ts";
 
 /** The table with each flag's results, whose cells begin with them. */
 const PART_OF_FLAG = { "--early-apply": "early-all", "--redirect-clients": "redirect-all" };
@@ -22,10 +22,7 @@ export function faultHeadline(page: string): string {
   /** A negative `server` counts from the end of a cell. */
   const cell = (part: string, name: string, server: number): string => {
     const row = rowsOf(partOf(page, part)).find(([first]) => first === name);
-    const value = (column: string) => {
-      const [values] = /[\d.]+(?: \/ [\d.]+)+/.exec(row?.[HEAD.indexOf(column)] ?? "") ?? [];
-      return Number(values?.split(" / ").at(server));
-    };
+    const value = (column: string) => Number(valuesOf(row?.[HEAD.indexOf(column)]).at(server));
     const [failed, gap] = [value("failed, %"), value("watch gap, s")];
     if (Number.isNaN(failed)) return "not measured";
     return `${failed} %, ${value("p99, ms")} ms, ${gap.toFixed(1)} s`;
@@ -34,7 +31,9 @@ export function faultHeadline(page: string): string {
     ["The leader", "etcd", "etcdx", "etcdx with a flag"],
     [...QUOTED_ROWS].map(([name, [text, flag]]) => {
       const part = flag === "--early-apply" ? PART_OF_FLAG[flag] : "all";
-      const flagged = flag ? `\`${flag}\`: ${cell(PART_OF_FLAG[flag], name, 0)}` : "no gain";
+      const flagged = flag
+        ? `\`${flag}\`: ${cell(PART_OF_FLAG[flag], name, 0)}`
+        : "no flag applies";
       return [text, cell(part, name, -1), cell(part, name, -2), flagged];
     }),
   );

@@ -76,10 +76,10 @@ export const HEAD = [
 const P99_COLUMN = HEAD.indexOf("p99, ms");
 const LEASES_COLUMN = HEAD.indexOf("leases lost");
 
-/** The values of the subject and the reference in a cell. */
-function valuesOf(cell = ""): [number, number] {
-  const [, subject, reference] = /([\d.]+) \/ ([\d.]+)/.exec(cell) ?? [];
-  return [Number(subject), Number(reference)];
+/** The values of the servers in a cell; two NaN if it has fewer than two. */
+export function valuesOf(cell = ""): [number, number, ...number[]] {
+  const [first, second, ...more] = /[\d.]+(?: \/ [\d.]+)+/.exec(cell)?.[0].split(" / ") ?? [];
+  return [Number(first), Number(second), ...more.map(Number)];
 }
 
 function hasHighP99(cells: Cells): boolean {

@@ -111,7 +111,9 @@ test("the README has only figures of one machine, and marks a worst row that is 
   const changed = (from: string, to: string) => headline(page.replace(from, to), MACHINE);
   expect(rowsOf(changed(MACHINE, "2 × Z80"))[0]?.slice(1)).toEqual(["not measured", "600 / 600 †"]);
   expect(changed(process.versions.node, "26.0.0")).toBe(headline(page, MACHINE));
-  expect(changed("**12.00 (11.71–12.30)**", ratioCell([0.1, 0.4, 1.2]))).toContain("**12 / 1 †**");
+  const unknown = ratioCell([0.1, 0.4, 1.2]);
+  expect(unknown).toMatch(/\), not known$/);
+  expect(changed("**12.00 (11.71–12.30)**", unknown)).toContain("**12 / 1 †**");
 });
 
 test.each(["7 | 0", "0 | 7"])("the README shows the failed requests %s", (cells) => {

@@ -4,6 +4,7 @@
 // database (flock); Node can take neither kind, but Linux lists both.
 
 import fs from "node:fs";
+import { deviceNumbers } from "./device-numbers.ts";
 
 const LOCK_TABLE = "/proc/locks";
 /**
@@ -63,9 +64,7 @@ function deviceText(major: bigint, minor: bigint): string {
 
 /** For a file system whose mount is not listed, such as the root of a `chroot`. */
 function statedDevice(device: bigint): string {
-  // The layout that the C library gives device numbers.
-  const major = ((device >> 8n) & 0xfffn) | ((device >> 32n) & ~0xfffn);
-  return deviceText(major, (device & 0xffn) | ((device >> 12n) & ~0xffn));
+  return deviceText(...deviceNumbers(device));
 }
 
 function fileKey(path: string): string | undefined {
