@@ -101,7 +101,16 @@ test("members collect incrementally at different times, and only under light loa
   const members = [member(0), member(0.625)];
   for (const { run } of members) {
     await run(65, 2000);
-    await run(60, 300);
+    await run(90, 100);
   }
-  expect(members.map(({ load }) => load.incrementalSeconds)).toEqual([[90, 120], [97]]);
+  expect(members.map(({ load }) => load.incrementalSeconds)).toEqual([[120, 150], [146]]);
+});
+
+test.for([
+  [190, [30, 60]],
+  [210, []],
+] as const)("at %i requests a second, threads collect at seconds %j", async ([rate, seconds]) => {
+  const { load, run } = member();
+  await run(65, rate);
+  expect(load.incrementalSeconds).toEqual(seconds);
 });

@@ -24,6 +24,8 @@ const TRIM = { bytes: 8 * 1024 * 1024, gapMs: 10_000 };
 const TRIM_GAP_MS_MAX = 60_000;
 /** Under light load, threads may collect after one to two times this. It is random, so that members differ. */
 const INCREMENTAL_GAP_MS = 30_000;
+/** Above so many requests per second in that time, V8 collects often enough, and more collections only delay reads. */
+const INCREMENTAL_RATE_MAX = 200;
 
 export interface MemoryReleaseOptions {
   readonly limitBytes: number;
@@ -59,14 +61,15 @@ export class MemoryRelease {
   /** The least memory since the last trim. */
   #afterTrim = 0;
   #trimmedMs: number;
-  #incrementalAtMs: number;
+  /** When threads may collect next, unless the requests so far exceed that number by then. */
+  #incremental: { readonly atMs: number; readonly requestsMax: number };
 
   constructor(options: MemoryReleaseOptions) {
     this.#options = options;
     this.#requests = this.#requestsSoFar();
     this.#lookedMs = options.clock.monotonicMs();
     this.#trimmedMs = this.#lookedMs;
-    this.#incrementalAtMs = this.#lookedMs + this.#incrementalGapMs();
+    this.#incremental = this.#nextIncremental(this.#lookedMs);
     const used = options.usedBytes();
     this.#afterPressure = used ?? 0;
     if (used !== undefined) this.#cancel = options.timers.after(LOOK_GAP_MS, this.#look);
@@ -94,14 +97,17 @@ export class MemoryRelease {
     if (nowMs < this.#pausedUntilMs) return;
     if (isNearLimit && hasGrown && this.#collect()) return;
     if (!isHeavy) this.#trim(nowMs, used);
-    if (nowMs < this.#incrementalAtMs) return;
+    const { atMs, requestsMax } = this.#incremental;
+    if (nowMs < atMs) return;
     // Also under heavy load, or all members would collect when that ends.
-    this.#incrementalAtMs = nowMs + this.#incrementalGapMs();
-    if (!isHeavy) this.#options.collectIncrementally();
+    this.#incremental = this.#nextIncremental(nowMs);
+    if (!isHeavy && this.#requestsSoFar() <= requestsMax) this.#options.collectIncrementally();
   };
 
-  #incrementalGapMs(): number {
-    return INCREMENTAL_GAP_MS + this.#options.random.intBelow(INCREMENTAL_GAP_MS);
+  #nextIncremental(nowMs: number) {
+    const gapMs = INCREMENTAL_GAP_MS + this.#options.random.intBelow(INCREMENTAL_GAP_MS);
+    const requestsMax = this.#requestsSoFar() + (INCREMENTAL_RATE_MAX * gapMs) / 1000;
+    return { atMs: nowMs + gapMs, requestsMax };
   }
 
   #trim(nowMs: number, used: number): void {
