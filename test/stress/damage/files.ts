@@ -5,7 +5,12 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { DiskFile } from "../../../src/base/contracts/disk.ts";
-import { lmdbFormat, readStore } from "../../../src/core/backend/index.ts";
+import {
+  lmdbFormat,
+  readStore,
+  SalvageReader,
+  unlessUnreadable,
+} from "../../../src/core/backend/index.ts";
 import { Snapshotter } from "../../../src/core/snap/index.ts";
 import { listRecords } from "../../../src/core/wal/testing/list-records.ts";
 import { type DataPaths, dataPaths } from "../../../src/member/index.ts";
@@ -75,6 +80,17 @@ export function usedPages(dataDir: string): Map<number, Buffer> {
   const bytes = readFileSync(storeFile);
   const starts = usedNumbers(storeFile).map((page) => page * PAGE_BYTES);
   return new Map(starts.map((start) => [start, bytes.subarray(start, start + PAGE_BYTES)]));
+}
+
+/** The positions of the last transaction's leaves, if a salvage has to read the state before it (ADR 53). */
+export function laterLeaves(dataDir: string): number[] {
+  return withFile(dataPaths(dataDir, undefined).storeFile, (file) => {
+    const reader = unlessUnreadable(() => new SalvageReader(file, { parses: () => true }));
+    if (reader === undefined || reader.isNewest) return [];
+    return reader.looseLeaves.all.flatMap(({ number, isLater }) =>
+      isLater ? number * PAGE_BYTES : [],
+    );
+  });
 }
 
 export function newestSnapshot(dataDir: string): string | undefined {

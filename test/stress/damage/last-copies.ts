@@ -20,7 +20,15 @@ import { TestCluster } from "../../support/harness/cluster.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { Acknowledged, currentPairs } from "./acknowledged.ts";
 import { BACKGROUND_READERS } from "./cases.ts";
-import { damageFile, damageKinds, newestSnapshot, overwrite, rowsOn, usedPages } from "./files.ts";
+import {
+  damageFile,
+  damageKinds,
+  laterLeaves,
+  newestSnapshot,
+  overwrite,
+  rowsOn,
+  usedPages,
+} from "./files.ts";
 import { type Program, SupervisedMember } from "./supervised-member.ts";
 
 const FLAGS = [
@@ -217,6 +225,7 @@ export class LastCopies {
       done.push(damageFile(dataDir, "store", random.pick(damageKinds), random));
       if (hasLostWal) done.push(damageFile(dataDir, "WAL", random.pick(damageKinds), random));
       const after = readFileSync(dataPaths(dataDir, undefined).storeFile);
+      for (const start of laterLeaves(dataDir)) before.delete(start);
       for (const [start, page] of before)
         if (page.equals(after.subarray(start, start + page.length))) intact.push(rowsOn(page));
     }
