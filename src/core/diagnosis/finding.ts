@@ -89,7 +89,11 @@ export function endpointsFlag(facts: Facts, memberId?: string): string {
 
 /** A remedy that needs a quorum; undefined while there is none. */
 export function ifCommits(facts: Facts, text: string, command: string): Finding["remedy"] {
-  return facts.leader !== undefined && spareVoters(facts) >= 0 ? { text, command } : undefined;
+  return canCommit(facts) ? { text, command } : undefined;
+}
+
+export function canCommit(facts: Facts): boolean {
+  return facts.leader !== undefined && spareVoters(facts) >= 0;
 }
 
 /** A rule for each member that has started. Those without a current `field` are not checked. */

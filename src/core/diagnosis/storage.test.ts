@@ -113,6 +113,7 @@ test.each<[string, Change, string | undefined]>([
 test.each([
   [3e8, "1", true],
   [5e6, "1", false],
+  [1e8, "1", false],
   [3e8, undefined, false],
 ])("with %d bytes for a copy and the leader %s, defrag is worth a try: %s", (free, leader, is) => {
   const metrics = { disk: { usedBytes: 1e9 - free, limitBytes: 1e9 }, pagesBytes: 4e8 };

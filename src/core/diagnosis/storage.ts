@@ -14,6 +14,7 @@ import {
 } from "../../base/space.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
 import {
+  canCommit,
   eachWith,
   endpointsFlag,
   type Finding,
@@ -296,7 +297,8 @@ export const copySpace = eachWith("metrics", (member, { disk, pagesBytes, isCopy
     (after) => freeOf(after) >= secondCopyBytes(pagesBytes),
   );
   // No metric shows half-empty pages, whose copy may fit.
-  const mayFit = !remedy && facts.leader !== undefined && freeOf(disk) > DEFRAGMENT_SPARE_BYTES;
+  const leastBytes = (member.status?.usedBytes ?? 0) + DEFRAGMENT_SPARE_BYTES;
+  const mayFit = !remedy && canCommit(facts) && freeOf(disk) > leastBytes;
   const advice = mayFit ? `After a large delete, try defrag first. ${STORE_ADVICE}` : STORE_ADVICE;
   return { severity: "warning", summary, evidence, ...DISK_STEPS, advice, remedy };
 });
