@@ -82,11 +82,14 @@ export function usedPages(dataDir: string): Map<number, Buffer> {
   return new Map(starts.map((start) => [start, bytes.subarray(start, start + PAGE_BYTES)]));
 }
 
-/** The positions of the last transaction's leaves, if a salvage has to read the state before it (ADR 53). */
+/** The positions of the last transaction's leaves, if a salvage reads the state before it, and that has lost its last rows (ADR 53). */
 export function laterLeaves(dataDir: string): number[] {
   return withFile(dataPaths(dataDir, undefined).storeFile, (file) => {
     const reader = unlessUnreadable(() => new SalvageReader(file, { parses: () => true }));
     if (reader === undefined || reader.isNewest) return [];
+    let lacksEnd = false;
+    reader.each("key", { row: () => {}, gap: ({ to }) => (lacksEnd ||= to === undefined) });
+    if (!lacksEnd) return [];
     return reader.looseLeaves.all.flatMap(({ number, isLater }) =>
       isLater ? number * PAGE_BYTES : [],
     );
