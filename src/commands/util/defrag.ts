@@ -58,7 +58,7 @@ function logged({ terminal }: Call, clear: () => void): Pick<DefragmentHooks, "b
   const start = process.hrtime.bigint();
   return {
     begun: (path, bytes) => {
-      logToConsole(terminal, `${CALLER}:532`, "defragmenting", [
+      logToConsole(terminal, `${CALLER}:537`, "defragmenting", [
         ["path", path],
         ["current-db-size-bytes", bytes],
         ["current-db-size", siBytes(bytes)],
@@ -66,7 +66,7 @@ function logged({ terminal }: Call, clear: () => void): Pick<DefragmentHooks, "b
     },
     done: (path, bytesBefore, bytes) => {
       clear();
-      logToConsole(terminal, `${CALLER}:602`, "finished defragmenting directory", [
+      logToConsole(terminal, `${CALLER}:612`, "finished defragmenting directory", [
         ["path", path],
         ["current-db-size-bytes-diff", bytes - bytesBefore],
         ["current-db-size-bytes", bytes],
