@@ -47,6 +47,14 @@ export function secondCopyBytes(pagesBytes: number): number {
   return Math.ceil(1.1 * pagesBytes);
 }
 
+/**
+ * A defragmentation is tried if this much fits, since the pages in use may be mostly empty.
+ * The copy can be much larger, and then fails, so no alarm or remedy may rely on this.
+ */
+export function leastCopyBytes(pagesBytes: number, dataBytes: number): number {
+  return Math.min(pagesBytes, 2 * dataBytes);
+}
+
 /** With less space on the disk and in free pages together, a file that is too large raises NOSPACE. */
 export const DISK_FULL_BYTES = 80 * 2 ** 20;
 /** Free pages count for no more of that space: they may be scattered or pinned, and the WAL cannot use them. */

@@ -159,11 +159,6 @@ export const DISK_RESERVE_BYTES = 256 * MIB;
 export const BUFFER_DISK_FACTOR = 2;
 /** A defragmentation leaves free these bytes, plus this multiple of the largest commit during it. */
 export const DEFRAGMENT_SPARE = { bytes: DEFRAGMENT_SPARE_BYTES, commits: 8 } as const;
-/**
- * A defragmentation is tried if this multiple of the data fits, since the pages in use may be mostly empty.
- * The copy can be much larger, and then fails, so no alarm or advice may rely on this.
- */
-export const COPY_FACTOR = 2;
 /** On a disk below `DISK_RESERVE_BYTES`, the open view of a snapshot may cost this share of what is free. */
 export const TRANSFER_FREE_SHARE_MAX = 1 / 4;
 export const TRANSFER_CHECK_MS = 100;

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { diagnose } from "./diagnose.ts";
-import { type Change, factsWith } from "./testing/sample-facts.ts";
+import { type Change, DOWN, factsWith } from "./testing/sample-facts.ts";
 
 test.each([
   ["a copy fits on a full disk", "defrag", 78e6, 40e6, "1"],
@@ -110,14 +110,14 @@ test.each<[string, Change, string | undefined]>([
   expect(alarm?.remedy?.command.split(" ")[2]).toBe(expected);
 });
 
-test.each([
-  [3e8, "1", true],
-  [5e6, "1", false],
-  [1e8, "1", false],
-  [3e8, undefined, false],
-])("with %d bytes for a copy and the leader %s, defrag is worth a try: %s", (free, leader, is) => {
+test.each<[string, number, string | undefined, Change[], boolean]>([
+  ["space for twice the data", 3e8, "1", [], true],
+  ["less space", 2e8, "1", [], false],
+  ["no leader", 3e8, undefined, [], false],
+  ["no quorum", 3e8, "1", [DOWN, DOWN], false],
+])("whether defrag is worth a try with %s", (_, free, leader, others, is) => {
   const metrics = { disk: { usedBytes: 1e9 - free, limitBytes: 1e9 }, pagesBytes: 4e8 };
-  const { findings } = diagnose(factsWith([{ metrics }], { leader }));
+  const { findings } = diagnose(factsWith([{ metrics }, ...others], { leader }));
   const found = findings.find(({ summary }) => summary.includes("second copy"));
   expect(found?.advice.includes("try defrag first")).toBe(is);
 });

@@ -7,6 +7,7 @@ import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import {
   DEFRAGMENT_SPARE_BYTES,
+  leastCopyBytes,
   type Space,
   secondCopyBytes,
   shareOf,
@@ -297,8 +298,8 @@ export const copySpace = eachWith("metrics", (member, { disk, pagesBytes, isCopy
     (after) => freeOf(after) >= secondCopyBytes(pagesBytes),
   );
   // No metric shows half-empty pages, whose copy may fit.
-  const leastBytes = (member.status?.usedBytes ?? 0) + DEFRAGMENT_SPARE_BYTES;
-  const mayFit = !remedy && canCommit(facts) && freeOf(disk) > leastBytes;
+  const leastBytes = leastCopyBytes(pagesBytes, member.status?.usedBytes ?? Infinity);
+  const mayFit = !remedy && canCommit(facts) && freeOf(disk) > leastBytes + DEFRAGMENT_SPARE_BYTES;
   const advice = mayFit ? `After a large delete, try defrag first. ${STORE_ADVICE}` : STORE_ADVICE;
   return { severity: "warning", summary, evidence, ...DISK_STEPS, advice, remedy };
 });

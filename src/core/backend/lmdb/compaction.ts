@@ -32,10 +32,11 @@ import { join } from "node:path";
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import { failpoint } from "../../../base/failpoint.ts";
 import { invariant } from "../../../base/invariant.ts";
+import { leastCopyBytes } from "../../../base/space.ts";
 import { syncPath } from "../../../base/sync-path.ts";
 import { OperationLog } from "../buffer/operation-log.ts";
 import type { SortedOperations } from "../buffer/sorted-operations.ts";
-import { COPY_FACTOR, DEFRAGMENT_SPARE } from "../limits.ts";
+import { DEFRAGMENT_SPARE } from "../limits.ts";
 import { CHECKSUM_FILE, DATA_FILE } from "../pages/format.ts";
 import { TABLES } from "../tables.ts";
 import { LmdbEnvironment } from "./environment.ts";
@@ -91,7 +92,7 @@ export class StoreCopy {
     removeLeftovers(store);
     const { sizeInUseBytes } = source.hold();
     source.refresh();
-    this.#checkSpace(Math.min(sizeInUseBytes, COPY_FACTOR * source.dataCount.bytes));
+    this.#checkSpace(leastCopyBytes(sizeInUseBytes, source.dataCount.bytes));
     this.environment = new LmdbEnvironment(compactingDirectory(store));
   }
 
