@@ -41,7 +41,8 @@ const badTransferee = refusal("FAILED_PRECONDITION", "etcdserver: bad leader tra
 const HEALTHY_MS = 5000;
 
 describeLongCases("members that come and go", () => {
-  const shared = sharedCluster(1);
+  // With longer timeouts, a second member of etcd takes more than `HEALTHY_MS` to start.
+  const shared = sharedCluster(1, { hasDefaultTimeouts: true });
   const first = () => shared().at(0).client;
   const add = (url: string, isLearner = false): Promise<MemberAddResponse> =>
     first().unary(ClusterService.memberAdd, { peerURLs: [url], isLearner });
@@ -85,12 +86,17 @@ describeLongCases("members that come and go", () => {
     await cluster.begin(1, JOINING);
     const port = cluster.member(1).ports.peer;
     const answers = new Set<string>();
+    let startedMs = Number.POSITIVE_INFINITY;
     await cluster.until("an answer about the URL", async () => {
       const { message } = await add(`http://127.0.0.1:${port}`).then(() => urlTaken, refusalOf);
       answers.add(message);
+      if (message !== tooFew.message) startedMs = Math.min(startedMs, performance.now());
       return message === urlTaken.message || undefined;
     });
-    expect([...answers]).toEqual([tooFew, unhealthy, urlTaken].map(({ message }) => message));
+    // A member that counts as started so late may have been connected for long enough by then.
+    const wasHealthy = startedMs - startMs > HEALTHY_MS && !answers.has(unhealthy.message);
+    const expected = wasHealthy ? [tooFew, urlTaken] : [tooFew, unhealthy, urlTaken];
+    expect([...answers]).toEqual(expected.map(({ message }) => message));
     expect(performance.now() - startMs).toBeGreaterThan(HEALTHY_MS);
   });
 
