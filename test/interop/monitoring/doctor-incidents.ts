@@ -294,7 +294,10 @@ async function onSmallDisk(freeMib: number, isCompacted: boolean) {
 }
 
 /** The file exceeds the quota, and the data does not. */
-async function withDiskAlarm(): Promise<Setup> {
+async function withDiskAlarm(
+  isCompacted: boolean,
+  follow: NonNullable<Setup["follow"]>,
+): Promise<Setup> {
   const disk = await mountDisk(500 * MIB);
   return {
     args: [
@@ -314,16 +317,13 @@ async function withDiskAlarm(): Promise<Setup> {
           await client.unary(KVService.txn, { success });
         }
       });
+      if (isCompacted) await monitored.operator.ctl("compaction --physical");
       await commitStore(monitored.cluster);
-      await disk.fill(60 * MIB);
+      // Free pages count for up to 40 of the 80 MiB that a member needs.
+      await disk.fill((isCompacted ? 35 : 60) * MIB);
       await expect.poll(() => monitored.put("k").catch(String)).toMatch("space exceeded");
     },
-    async follow(monitored) {
-      await monitored.operator.ctl("compaction --physical");
-      await monitored.operator.remedy("nearly full disk", "defrag");
-      await monitored.operator.remedy("alarm NOSPACE", "alarm disarm");
-      await monitored.put("k");
-    },
+    follow,
   };
 }
 
@@ -448,7 +448,25 @@ const ofSpace: readonly Incident[] = [
     members: 1,
     finding: "has a full disk",
     shows: SHOWS.disks,
-    setUp: withDiskAlarm,
+    setUp: () =>
+      withDiskAlarm(false, async (monitored) => {
+        await monitored.operator.ctl("compaction --physical");
+        await monitored.operator.remedy("nearly full disk", "defrag");
+        await monitored.operator.remedy("alarm NOSPACE", "alarm disarm");
+        await monitored.put("k");
+      }),
+  },
+  {
+    name: "free pages that leave the WAL no space",
+    members: 1,
+    finding: "has a full disk",
+    shows: SHOWS.disks,
+    setUp: () =>
+      withDiskAlarm(true, async (monitored) => {
+        await monitored.operator.remedy("has a full disk", "defrag");
+        await monitored.operator.remedy("alarm NOSPACE", "alarm disarm");
+        await monitored.put("k");
+      }),
   },
 ];
 
