@@ -9,7 +9,12 @@ const path = require("node:path");
 const uid = process.getuid?.();
 
 function isOwn(folder) {
-  return folder !== undefined && fs.statSync(folder, { throwIfNoEntry: false })?.uid === uid;
+  try {
+    return folder !== undefined && fs.statSync(folder).uid === uid;
+  } catch {
+    // It is missing or out of reach, as /home is under systemd's ProtectHome=.
+    return false;
+  }
 }
 
 /** Whether nobody else can write to it, or has put a link there. */

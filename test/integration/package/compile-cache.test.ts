@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { execFileSync } from "node:child_process";
-import { chmodSync, mkdirSync, readdirSync, statSync } from "node:fs";
+import { chmodSync, mkdirSync, readdirSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { tempDir } from "../../support/harness/temp-dir.ts";
@@ -30,4 +30,10 @@ test("compiled code is kept in the user's own folders, and not where others may 
   chmodSync(folder, 0o700);
   start({ TMPDIR: temporary });
   expect(readdirSync(folder)).toHaveLength(1);
+});
+
+test("a program starts although no folder for the cache can be examined", () => {
+  const loop = join(tempDir(), "loop");
+  symlinkSync(loop, loop);
+  start({ HOME: loop, XDG_CACHE_HOME: loop, TMPDIR: loop });
 });
