@@ -23,7 +23,7 @@ spec:
         - --peer-trusted-ca-file=/pki/ca.crt
         - --listen-metrics-urls=http://127.0.0.1:2391
       env:
-        - { name: ETCDCTL_ENDPOINTS, value: "https://127.0.0.1:2379" }
+        - { name: ETCDCTL_ENDPOINTS, value: "https://ADDRESS:2379" }
         - { name: ETCDCTL_CACERT, value: /pki/ca.crt }
         - { name: ETCDCTL_CERT, value: /pki/peer.crt }
         - { name: ETCDCTL_KEY, value: /pki/peer.key }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { isSecureUrl } from "./secure-url.ts";
+
 /** Whether an entry of a member list is an observer: every other member publishes client URLs with its name. */
 export function isListedAsObserver(member: {
   readonly isLearner: boolean;
@@ -8,6 +10,14 @@ export function isListedAsObserver(member: {
 }): boolean {
   return member.isLearner && member.name !== "" && member.clientUrls.length === 0;
 }
+
+/** Such members may have no other protection than client certificates. */
+export const usesClientTls = (members: readonly { clientUrls: readonly string[] }[]): boolean =>
+  members.some(({ clientUrls }) => clientUrls.some(isSecureUrl));
+
+/** Why an observer rejects reads, and the remedy. */
+export const KEYS_WITHHELD =
+  "because it is unknown which client certificates the voters accept; to allow reads, give the observer --listen-client-urls and the voters' restrictions";
 
 /** What an observer reports about itself, and the remedy. The names are labels of a metric. */
 export const OBSERVER_PROBLEMS = {

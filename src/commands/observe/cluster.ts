@@ -15,10 +15,11 @@ import { failureAdvice } from "../../cli/failures/failure-text.ts";
 import { Client, httpGet } from "../../client/index.ts";
 import { parseMetrics } from "../../collector/index.ts";
 import type { Member } from "../../core/membership/index.ts";
+import { clientPolicy, commandLineFlags } from "./client-policy.ts";
 import type { Setup } from "./setup-file.ts";
 
 /** Options on which the members must agree. */
-const SHARED_OPTIONS = [
+export const SHARED_OPTIONS = [
   "heartbeat-interval",
   "election-timeout",
   "max-learners",
@@ -32,6 +33,9 @@ export interface Cluster {
   readonly members: readonly Member[];
   readonly call: Client["call"];
   readonly settings: Setup["settings"];
+  /** False if the endpoint serves only gRPC. */
+  readonly showsSettings: boolean;
+  readonly readClientPolicy: () => Promise<Setup["clientPolicy"]>;
 }
 
 /** The text of an HTTP path; empty if the endpoint does not serve it. */
@@ -56,7 +60,12 @@ export async function withCluster<T>(call: Call, work: (cluster: Cluster) => Pro
       const found = await survey(ask).catch((error: unknown) => {
         failures.push(`${withoutCredentials(endpoint)}: ${failureAdvice(error)}`);
       });
-      if (found) return await work({ ...found, call: ask, settings: await sharedSettings(page) });
+      if (found)
+        return await work({
+          ...found,
+          call: ask,
+          ...(await configuration(found, page, http.timeoutMs)),
+        });
     } finally {
       client.close();
     }
@@ -73,16 +82,26 @@ async function survey(call: Cluster["call"]) {
   return { id: header.clusterId.toString(16), status, members: members.map(memberOf) };
 }
 
-/** What the voter's command line and metrics show. A configuration file or a variable of etcd is not visible. */
-async function sharedSettings(page: Page): Promise<Setup["settings"]> {
+/** What the voter's command line, metrics and status show. A configuration file or a variable of etcd is not visible. */
+async function configuration(
+  { status, members }: Pick<Cluster, "status" | "members">,
+  page: Page,
+  timeoutMs: number,
+) {
   const [variables, metricsText] = await Promise.all([page("/debug/vars"), page("/metrics")]);
   const { settings, quotaBytes } = parseMetrics(metricsText);
-  const words = /"cmdline": ?\[.*\]/.exec(variables)?.[0] ?? "";
-  const flags = words.matchAll(/"--?(?:experimental-)?([\w-]+)(?:=|", ?")(-?\d+)(?=")/g);
+  const flags = commandLineFlags(variables);
   const known = [
-    ...Array.from(flags, ([, name = "", value = ""]) => ({ name, value })),
+    ...Array.from(flags, ([name, value]) => ({ name, value })),
     ...settings,
-    { name: "quota-backend-bytes", value: String(quotaBytes) },
+    { name: "quota-backend-bytes", value: String(quotaBytes ?? (status.dbSizeQuota || "")) },
   ].filter(({ value }) => /^-?\d+$/.test(value));
-  return SHARED_OPTIONS.flatMap((option) => known.findLast(({ name }) => name === option) ?? []);
+  const urls = members.find(({ id }) => id === status.header?.memberId)?.clientUrls ?? [];
+  return {
+    settings: SHARED_OPTIONS.flatMap(
+      (option) => known.findLast(({ name }) => name === option) ?? [],
+    ),
+    showsSettings: variables.includes('"cmdline"'),
+    readClientPolicy: () => clientPolicy(flags, urls, timeoutMs),
+  };
 }

@@ -32,7 +32,9 @@ import {
   LONG_TIMEOUT_MS,
   readsLinearizably,
 } from "../../server/peers/index.ts";
-import type { Cluster } from "./cluster.ts";
+import { type Cluster, SHARED_OPTIONS } from "./cluster.ts";
+import { AUTO_TLS } from "./server-line.ts";
+import { suitabilityWarnings } from "./suitability.ts";
 
 /** In sizes of the voters' database: the received file, and a store of up to twice its size. */
 const DATA_FACTOR = 3;
@@ -77,6 +79,9 @@ export async function preflight(cluster: Cluster, config: ServerConfig, url: Mem
       "a voter runs on this machine: keep the observer's data and backups off the voter's disk",
     /^3\.5\.[0-4]$/.test(cluster.status.version) &&
       "etcd before 3.5.5 keeps no hashes of compactions, so the observer cannot compare its data",
+    !cluster.showsSettings &&
+      `the endpoint does not show the voters' settings, as with --listen-client-http-urls: after --, repeat those that they set of --${SHARED_OPTIONS.join(", --")}`,
+    ...(await suitabilityWarnings(cluster)),
   ];
   const found = (texts: readonly unknown[]) => texts.filter((text) => typeof text === "string");
   return { problems: found(problems), warnings: found(warnings) };
@@ -95,7 +100,7 @@ function* membershipProblems({ members }: Cluster, config: ServerConfig, url: Me
   if (learners.length >= config.maxLearners)
     yield `the limit of learners is ${config.maxLearners}, and the cluster has ${learners.map(titleOf).join(", ") || "none"}: promote or remove a learner, or set a higher --max-learners on the voters and here`;
   if (!isSecure(url) && others.some(({ peerUrls }) => peerUrls.some(isSecureUrl)))
-    yield "the voters use TLS between them: give --peer-url the scheme https, and set --peer-cert-file, --peer-key-file and --peer-trusted-ca-file";
+    yield `the voters use TLS between them: give --peer-url the scheme https, and set --peer-cert-file, --peer-key-file and --peer-trusted-ca-file; ${AUTO_TLS}`;
   if (isLoopback(url) && !urlsOf(others).some(isLoopback))
     yield `voters on other machines cannot reach ${url.text}: set --peer-url to this machine's address`;
 }
@@ -141,16 +146,26 @@ function* spaceProblems({ status, settings }: Cluster, { dataDir, walDir, backup
   }
 }
 
+function unreachableAdvice(voter: Member, { advertisePeerUrls }: ServerConfig): string {
+  const urls = urlsOf([voter]);
+  const checks = `check that it runs, the firewalls, and the --peer-… certificates${urls.some(isSecure) ? `; ${AUTO_TLS}` : ""}`;
+  if (!urls.every(isLoopback)) return checks;
+  const loopback =
+    "its peer URL is a loopback address, so the observer must share its network: run on its machine, or with docker run --network container:NAME";
+  return advertisePeerUrls.some(isLoopback) ? `${loopback}; there, ${checks}` : loopback;
+}
+
 /** Asks the peer ports, as the observer will. */
 async function voterProblems(clusterId: string, voters: readonly Member[], config: ServerConfig) {
   const client = configuredPeerClient(config);
-  const check = async ({ peerUrls }: Member): Promise<string | undefined> => {
+  const check = async (voter: Member): Promise<string | undefined> => {
+    const { peerUrls } = voter;
     let cause = "another cluster responds there";
     const found = await fetchCluster(client, peerUrls, LONG_TIMEOUT_MS, (_, error) => {
       cause = error;
     });
     if (found?.clusterId.toString(16) !== clusterId)
-      return `cannot be reached (${cause}): check that it runs, the firewalls, and the --peer-… certificates`;
+      return `cannot be reached (${cause}): ${unreachableAdvice(voter, config)}`;
     const version = (await fetchVersions(client, peerUrls))?.server ?? "";
     if (isBefore35(version)) return `runs etcd ${version}: upgrade it to 3.5 first`;
     if (version === "3.5.0")

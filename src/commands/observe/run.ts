@@ -9,6 +9,7 @@ import { withoutCredentials } from "../../base/bucket-url.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
 import { errorText } from "../../base/error-text.ts";
+import { KEYS_WITHHELD, usesClientTls } from "../../base/observer.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
 import { siBytes } from "../../base/si-bytes.ts";
 import { printable } from "../../base/terminal-text.ts";
@@ -31,7 +32,7 @@ import { runServer, type StartServer, startServer } from "../server/run.ts";
 import { type Cluster, withCluster } from "./cluster.ts";
 import { addLearner, listedObserver } from "./membership.ts";
 import { awaitsStart, preflight } from "./preflight.ts";
-import { serverLine } from "./server-line.ts";
+import { type ServerLine, serverLine } from "./server-line.ts";
 import { memberDirectory, readSetup, type Setup, writeSetup } from "./setup-file.ts";
 
 /** Messages of the server log that a terminal shows despite their level, with the field to show. */
@@ -45,19 +46,29 @@ const SHOWN: Readonly<Record<string, string>> = {
 const escaped = (text: string): string => text.replace(/.+/g, (line) => printable(line));
 const print = ({ terminal }: Call, text: string): void => terminal.out(`${escaped(text)}\n`);
 
-export async function runObserve(call: Call): Promise<number> {
-  const argv = await (call.values.bool("leave") ? leave(call) : prepare(call)).catch((cause) => {
+export async function runObserve(given: Call): Promise<number> {
+  // For the server, even an empty variable conflicts with a flag that `observe` adds.
+  const variables = Object.entries(given.environment).filter(
+    ([name, value]) => value !== "" || !name.startsWith("ETCD_"),
+  );
+  const call = { ...given, environment: Object.fromEntries(variables) };
+  const line = await (call.values.bool("leave") ? leave(call) : prepare(call)).catch((cause) => {
     if (cause instanceof CommandFailure) throw cause;
     const text = cause instanceof RpcError ? failureAdvice(cause) : errorText(cause);
     throw new CommandFailure(ExitCode.error, escaped(text), { cause });
   });
-  if (argv === undefined || call.values.bool("dry-run")) return ExitCode.success;
+  if (line === undefined || call.values.bool("dry-run")) return ExitCode.success;
+  const { argv } = line;
+  const { hasClientPolicy } = line.config;
   // The server shows its command line at /debug/vars, and that of `observe` can have a password.
   process.argv.splice(2, Infinity, "server", ...argv);
   const { stdout, stderr } = process;
   const io = { environment: call.environment, stdout, stderr, programName: "etcdx" };
   const start: StartServer = (config, logger) =>
-    startServer(config, config.logging.format === "short" ? withProgress(call, logger) : logger);
+    startServer(
+      { ...config, hasClientPolicy },
+      config.logging.format === "short" ? withProgress(call, logger) : logger,
+    );
   const code = await runServer(argv, io, { start });
   if (code !== 0)
     print(
@@ -90,14 +101,14 @@ function peerUrl({ values }: Call, setup: Setup | undefined): MemberUrl | undefi
 }
 
 /** Returns the server's command line, once the cluster lists the observer. */
-async function prepare(call: Call): Promise<readonly string[] | undefined> {
+async function prepare(call: Call): Promise<ServerLine | undefined> {
   requireServerPlatform();
   const dataDir = call.values.text("data-dir");
   if (dataDir === "") throw badArguments("--data-dir is required");
   const setup = readSetup(dataDir);
   const url = peerUrl(call, setup);
   if (url === undefined) throw badArguments("--peer-url is required");
-  const { argv, config } = serverLine(call, url, setup?.settings);
+  const { config } = serverLine(call, url, setup);
   const paths = dataPaths(dataDir, config.walDir);
   const hasWal = Wal.exists(new NodeDisk(), paths.wal);
   if (setup === undefined && (hasWal || existsSync(paths.snap)))
@@ -105,7 +116,9 @@ async function prepare(call: Call): Promise<readonly string[] | undefined> {
       `${hasWal ? paths.wal : paths.snap} belongs to another member: use an empty directory`,
     );
   if (setup?.hasLeft)
-    throw new Error(`this observer has left its cluster: to add a new one, delete ${paths.member}`);
+    throw new Error(
+      `this observer has left its cluster: to add a new one, move ${paths.member} aside`,
+    );
   if (setup !== undefined) {
     const client = configuredPeerClient(config);
     const found = hasWal
@@ -118,31 +131,32 @@ async function prepare(call: Call): Promise<readonly string[] | undefined> {
       );
     if (hasWal || (own && awaitsStart(own, url))) {
       print(call, `Resuming the observer of cluster ${setup.clusterId}.`);
-      return hasWal ? argv : serverLine(call, url, setup.settings, found?.members).argv;
+      return serverLine(call, url, setup, found?.members);
     }
   }
   return withCluster(call, (cluster) => join(call, cluster, url));
 }
 
 async function join(call: Call, cluster: Cluster, url: MemberUrl) {
-  const { settings } = cluster;
-  const { config } = serverLine(call, url, settings);
+  const taken = { settings: cluster.settings, clientPolicy: await cluster.readClientPolicy() };
+  const { config } = serverLine(call, url, taken);
   const { problems, warnings } = await preflight(cluster, config, url);
   if (problems.length > 0) throw new Error(["no observer was added:", ...problems].join("\n- "));
   print(call, planText(cluster, config));
   for (const warning of warnings) print(call, `Warning: ${warning}`);
   if (call.values.bool("dry-run")) return undefined;
   const voterUrls = cluster.members.flatMap((member) => (member.isLearner ? [] : member.peerUrls));
-  const setup = { clusterId: cluster.id, peerUrl: url.text, voterUrls, settings };
+  const setup = { clusterId: cluster.id, peerUrl: url.text, voterUrls, ...taken };
   writeSetup(config.dataDir, { format: 1, ...setup, hasLeft: false });
   const isListed = cluster.members.some((member) => awaitsStart(member, url));
   const members = isListed ? cluster.members : await addLearner(cluster, url.text);
   print(call, "Added the observer. To undo that, run this command with --leave.");
-  return serverLine(call, url, settings, members).argv;
+  return serverLine(call, url, taken, members);
 }
 
 function planText({ id, status, members, settings }: Cluster, config: ServerConfig) {
   const { backups } = config;
+  const hosts = config.clientTls.allowedHosts.join();
   const names = members.flatMap(({ name, isLearner }) => (isLearner ? [] : name));
   const steps = [
     `add the learner ${config.name} at ${joinUrls(config.advertisePeerUrls)}; it does not vote`,
@@ -155,9 +169,20 @@ function planText({ id, status, members, settings }: Cluster, config: ServerConf
       `archive all writes every ${durationText(backups.archiveIntervalMs)}`,
     backups?.bucket && `upload the files to ${withoutCredentials(backups.bucket)}`,
     `serve etcdx doctor and metrics at ${joinUrls(config.listenClientUrls)}`,
+    usesClientTls(members) &&
+      (config.hasClientPolicy
+        ? `serve keys and snapshots to each client that this port accepts${hosts && ` (certificates for ${hosts})`}: repeat here any further restriction of the voters, such as --client-crl-file`
+        : `serve no keys or snapshots there, ${KEYS_WITHHELD}`),
+  ];
+  const costs = [
+    'Leave before a member is added or replaced. A new member whose --initial-cluster lacks the observer, as installers write it, exits with "member count is unequal".',
+    "If the observer hangs while it receives a Raft snapshot, as in its first copy, the leader's database grows with each write, and a defragmentation blocks etcd's leader. Kill an observer that hangs; etcdx doctor has the steps.",
+    names.length === 1 &&
+      "The risk is higher because this cluster has only one voter: both incidents stop all writes, and --leave then fails too.",
   ];
   const head = `Cluster ${id} (${names.join(", ")}; version ${status.version}) has passed the checks. The plan:`;
-  return [head, ...steps.filter(Boolean)].join("\n- ");
+  const list = (...lines: readonly unknown[]) => lines.filter(Boolean).join("\n- ");
+  return `${list(head, ...steps)}\n${list("What this membership costs the cluster:", ...costs)}`;
 }
 
 async function leave(call: Call): Promise<undefined> {
@@ -183,7 +208,10 @@ async function leave(call: Call): Promise<undefined> {
     await cluster.call(ClusterService.memberRemove, { ID: own.id });
     print(call, `Removed ${title}. Its backups are kept.`);
     if (setup === undefined) return;
-    print(call, `Once it has stopped, you can delete ${memberDirectory(dataDir)}.`);
+    print(
+      call,
+      `To add a new observer here, move ${memberDirectory(dataDir)} aside once this one has stopped. It can have writes that the backups lack.`,
+    );
     // With a WAL it is never added again, and its disk may be full.
     if (!existsSync(dataPaths(dataDir, undefined).wal))
       writeSetup(dataDir, { ...setup, hasLeft: true });

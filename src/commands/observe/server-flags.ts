@@ -9,7 +9,7 @@ export const serverFlags = {
   "peer-key-file": textFlag("key of that certificate"),
   "peer-trusted-ca-file": textFlag("CA bundle of the members' peer certificates"),
   "listen-client-urls": textFlag(
-    "URLs for doctor and metrics; by default one port below --peer-url",
+    "URLs for doctor and metrics, by default one port below --peer-url; setting it allows reads of keys and snapshots there",
   ),
   "listen-metrics-urls": textFlag("further URLs for /metrics and /health"),
   "max-learners": textFlag("the voters' limit of learners, unless it is on their command line"),

@@ -20,13 +20,23 @@ import type { Setup } from "./setup-file.ts";
 
 type Options = Readonly<Record<string, string>>;
 
+export const AUTO_TLS =
+  "if the voters use --peer-auto-tls, end this command with -- --peer-auto-tls instead";
+/** With any of these, the operator decides which certificates the client port accepts. */
+const RESTRICTIONS = ["trusted-ca-file", "client-cert-allowed-hostname", "client-crl-file"];
+
+export interface ServerLine {
+  readonly argv: readonly string[];
+  readonly config: ServerConfig;
+}
+
 /** The command line of the server: the user's flags and variables, then the cluster's settings, then defaults. */
 export function serverLine(
   call: Call,
   url: MemberUrl,
-  settings: Setup["settings"] = [],
+  { settings = [], clientPolicy }: Partial<Setup> = {},
   members: readonly Pick<Member, "id" | "peerUrls">[] = [],
-): { readonly argv: readonly string[]; readonly config: ServerConfig } {
+): ServerLine {
   const check = (argv: readonly string[]) =>
     checkConfig(argv, call.environment, readFileSync, { programName: "etcdx" });
   const words = givenWords(call);
@@ -51,19 +61,32 @@ export function serverLine(
     throw badArguments(
       `observe decides --${clash.name} itself: remove the ${clash.source === "flag" ? "flag" : `variable ${clash.source}`}`,
     );
+  const ports = portOptions(url, given);
+  const hosts = clientPolicy?.allowedHosts;
+  const appliesHosts =
+    hosts !== undefined && "trusted-ca-file" in ports && !given["trusted-ca-file"];
   const options = {
     ...fixed,
     name,
     archive: "true",
     "backup-dir": join(dataDir, "backups"),
-    ...portOptions(url, given),
+    ...ports,
+    ...(appliesHosts && { "client-cert-allowed-hostname": hosts }),
     ...Object.fromEntries(settings.map(({ name, value }) => [name, value])),
   };
   const added = Object.entries(options).filter(([option]) => !(option in given));
   const argv = [...added.map(([option, value]) => `--${option}=${value}`), ...words];
   const { config, problems } = check(argv);
-  if (config === undefined) throw badArguments(problems.join("\n"));
-  return { argv, config };
+  const lacksCertificate = isSecure(url) && !given["peer-cert-file"] && !given["peer-auto-tls"];
+  const hint = lacksCertificate ? `\nSet --peer-cert-file and --peer-key-file; ${AUTO_TLS}` : "";
+  if (config === undefined) throw badArguments(problems.join("\n") + hint);
+  // The server would take the options that were added here for the operator's choice.
+  const hasClientPolicy =
+    "listen-client-urls" in given ||
+    (config.listenClientUrls.every(isSecure) && RESTRICTIONS.some((option) => given[option])) ||
+    appliesHosts ||
+    (clientPolicy !== undefined && hosts === undefined);
+  return { argv, config: { ...config, hasClientPolicy } };
 }
 
 function givenWords({ values, positional, countAtDash, environment }: Call): string[] {

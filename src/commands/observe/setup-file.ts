@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import { errorText } from "../../base/error-text.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
-import { bool, list, object, oneOf, type TypeOf, text } from "../../base/json-shape.ts";
+import { bool, list, object, oneOf, optional, type TypeOf, text } from "../../base/json-shape.ts";
 import { writeSmallFile } from "../../base/small-file.ts";
 import { readJsonObject } from "../../cli/json-file.ts";
 import { dataPaths } from "../../member/index.ts";
@@ -22,6 +22,8 @@ const setupShape = object({
   voterUrls: list(text, ITEMS_MAX),
   /** The server's options that were taken from the cluster. */
   settings: list(object({ name: text, value: text }), ITEMS_MAX),
+  /** Absent if unknown. Without `allowedHosts`, the voters use TLS but demand no client certificate. */
+  clientPolicy: optional(object({ allowedHosts: optional(text) })),
   /** Keeps a service manager from adding the observer again. */
   hasLeft: bool,
 });
@@ -37,7 +39,8 @@ export function readSetup(dataDir: string): Setup | undefined {
   try {
     return setupShape(readJsonObject(path), path);
   } catch (cause) {
-    const remedy = "run etcdx observe --leave --peer-url URL without --data-dir, and start anew";
+    const remedy =
+      "run etcdx observe --leave --peer-url URL without --data-dir, move the directory member aside, and start again";
     throw new Error(`${errorText(cause)}; if the file is corrupt, ${remedy}`, { cause });
   }
 }

@@ -163,6 +163,7 @@ function readClustering(settings: Settings) {
     redirectsClients: settings.bool("redirect-clients"),
     forceNewCluster: settings.bool("force-new-cluster"),
     isObserver: settings.bool("observer"),
+    hasClientPolicy: settings.isSet("listen-client-urls"),
     rejoin: settings.bool("rejoin") && !settings.bool("observer"),
     bootstrapsDespiteBackups: settings.bool("bootstrap-despite-backups"),
   };

@@ -9,6 +9,7 @@ import {
 } from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode, type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
+import { KEYS_WITHHELD } from "../../base/observer.ts";
 import { isUnreadable } from "../../core/backend/index.ts";
 import type {
   CallInfo,
@@ -50,11 +51,20 @@ const FOR_OBSERVERS: ReadonlySet<string> = new Set(
   ].map(({ path }) => path),
 );
 
+/** The methods of a learner that return keys. */
+const WITH_KEYS = [KVService.range.path, MaintenanceService.snapshot.path];
+const WITHHELD: RpcError = {
+  code: GrpcCode.permissionDenied,
+  message: `etcdx: this observer serves no keys or snapshots, ${KEYS_WITHHELD}`,
+};
+
 export interface GateDependencies {
   readonly access: Access;
   readonly hasLeader: () => boolean;
   readonly isLearner: () => boolean;
   readonly isObserver?: boolean;
+  /** Whether an observer's port may accept clients that the voters reject. */
+  readonly withholdsKeys?: () => boolean;
   /** Whether a member may still run etcd 3.4. */
   readonly mayHave34Members: () => boolean;
   /** Called for each call, with the client's version. */
@@ -164,9 +174,10 @@ export class Gate {
     type: "unary" | "stream",
     servesLearner: () => boolean,
   ): RpcError | undefined {
-    const { isObserver, isLearner } = this.#dependencies;
+    const { isObserver, isLearner, withholdsKeys } = this.#dependencies;
     const isLimited = isObserver ? !FOR_OBSERVERS.has(call.path) : isLearner();
     if (isLimited && !servesLearner()) return rpcErrors.notSupportedForLearner;
+    if (isObserver && WITH_KEYS.includes(call.path) && withholdsKeys?.()) return WITHHELD;
     if (NEEDS_3_5.has(call.path) && this.#dependencies.mayHave34Members())
       return rpcErrors.notCapable;
     const version = call.metadata.get("client-api-version");

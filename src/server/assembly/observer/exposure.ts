@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { isSecureUrl } from "../../../base/secure-url.ts";
+import { usesClientTls } from "../../../base/observer.ts";
 import type { Member } from "../../../core/membership/index.ts";
 import { isLoopback, isSecure, type MemberUrl, type ServerConfig } from "../../config/index.ts";
 
@@ -12,7 +12,7 @@ export function exposureProblem(
   { listenClientUrls, listenClientHttpUrls, clientTls }: ServerConfig,
   members: readonly Pick<Member, "clientUrls">[],
 ): string | undefined {
-  if (!members.some(({ clientUrls }) => clientUrls.some(isSecureUrl))) return undefined;
+  if (!usesClientTls(members)) return undefined;
   const isProtected = (url: MemberUrl): boolean =>
     isLoopback(url) ||
     url.socketPath !== undefined ||

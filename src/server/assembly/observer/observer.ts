@@ -25,7 +25,7 @@ const CALLER = "observer/observer.ts";
 const REPEAT_MS = 60_000;
 const KINDS = Object.keys(OBSERVER_PROBLEMS) as ObserverProblem[];
 const AFTER_RESTORE =
-  "The backups stay usable. To observe the cluster again, remove this member if it is listed, and delete the directory member in its data directory";
+  "The backups stay usable. To observe the cluster again, remove this member if it is listed, and move the directory member in its data directory aside, since it can have writes that the backups lack";
 
 /** The checks of an observer, and their results in its log, metrics and health. */
 export class Observer {
