@@ -11,25 +11,29 @@ export interface StoredVersions {
   readonly cluster: Uint8Array | undefined;
 }
 
-/** Lowers versions to those that the target etcd knows: it refuses to start with later ones. */
+/**
+ * Lowers versions to those that the target etcd knows: it refuses to start with later ones. The storage
+ * version follows the cluster version, as in a running member; a replay changes only the latter.
+ */
 export function versionEdits(stored: StoredVersions, limit: StorageVersion): ExportEdits {
-  const text = (value: Uint8Array): string => new TextDecoder().decode(value);
-  const edit = (key: Uint8Array, version: string) => [
-    { key, value: new TextEncoder().encode(atMost(version, limit)) },
-  ];
-  const storage = stored.storage === undefined ? `${limit}.0` : text(stored.storage);
-  const cluster =
-    stored.cluster === undefined ? [] : edit(CLUSTER_KEYS.version, text(stored.cluster));
-  if (limit !== "3.5") {
-    return new Map([
-      ["cluster", cluster],
-      ["meta", edit(META_KEYS.storageVersion, storage)],
-    ]);
-  }
-  // Later versions recognize data of 3.5 by the missing key, and 3.5 cannot take part in a downgrade.
+  const [storage, cluster] = [stored.storage, stored.cluster].map(
+    (value) => value && atMost(new TextDecoder().decode(value), limit),
+  );
+  const row = (key: Uint8Array, version?: string) => ({
+    key,
+    value: version === undefined ? undefined : new TextEncoder().encode(version),
+  });
+  // A cluster has version 3.0 until its members have reported theirs.
+  const version = (minorOf(cluster ?? "") > 0 ? cluster : storage) ?? "";
+  // etcd 3.5 cannot take part in a downgrade.
+  const downgrade = limit === "3.5" ? [row(CLUSTER_KEYS.downgrade)] : [];
   return new Map([
-    ["cluster", [...cluster, { key: CLUSTER_KEYS.downgrade, value: undefined }]],
-    ["meta", [{ key: META_KEYS.storageVersion, value: undefined }]],
+    ["cluster", [row(CLUSTER_KEYS.version, cluster), ...downgrade]],
+    // Data of 3.5 lacks this key. etcd 3.5 would keep it, and a later 3.6 would reject a higher version.
+    [
+      "meta",
+      [row(META_KEYS.storageVersion, minorOf(version) > minorOf("3.5") ? version : undefined)],
+    ],
   ]);
 }
 
