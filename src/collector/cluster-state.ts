@@ -10,7 +10,7 @@ import {
   type Facts,
   titleOf,
 } from "../core/diagnosis/index.ts";
-import type { Comparison } from "./divergence.ts";
+import { type Comparison, isIdleBetween } from "./divergence.ts";
 import { EventLog } from "./event-log.ts";
 import { memberFacts } from "./facts.ts";
 import { History } from "./history.ts";
@@ -136,6 +136,7 @@ export class ClusterState {
       this.events.add(nowMs, `${member.name} runs ${versions}`);
     }
     this.#heard.isAnswered = true;
+    member.isIdle = member.status !== undefined && isIdleBetween(member.status, status);
     Object.assign(member, { hasAnswered: true, status, answerMs, problem: "" });
     this.revision = Math.max(this.revision, status.header?.revision ?? 0);
   }

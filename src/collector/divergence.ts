@@ -64,11 +64,7 @@ export async function compareMembers(
   const readings = members.flatMap(({ name }, at): Reading[] => {
     const [first, status] = [before[at], after[at]];
     if (first === undefined || status === undefined) return [];
-    const isIdle =
-      first.raftIndex === status.raftAppliedIndex &&
-      status.raftIndex === first.raftAppliedIndex &&
-      revisionOf(first) === revisionOf(status);
-    return [{ name, status, isIdle, hash: hashes[at] }];
+    return [{ name, status, isIdle: isIdleBetween(first, status), hash: hashes[at] }];
   });
   if (
     problems.size === 0 &&
@@ -79,6 +75,15 @@ export async function compareMembers(
     .filter((one) => 2 * readings.filter((other) => differ(one, other)).length >= readings.length)
     .map(({ name }) => name);
   return { diverged, problem: [...problems].join("; ") };
+}
+
+/** Whether a member has applied nothing between two responses. */
+export function isIdleBetween(first: StatusResponse, second: StatusResponse): boolean {
+  return (
+    first.raftIndex === second.raftAppliedIndex &&
+    second.raftIndex === first.raftAppliedIndex &&
+    revisionOf(first) === revisionOf(second)
+  );
 }
 
 /** Releases differ in which rows of a compacted revision they hash. */

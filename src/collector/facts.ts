@@ -25,6 +25,7 @@ export function memberFacts(member: MemberState, alarms: readonly string[]): Mem
       index: status.raftIndex,
       appliedIndex: status.raftAppliedIndex,
       revision: status.header?.revision,
+      isIdle: member.isIdle,
       usedBytes: countedBytes(member),
       freeBytes: status.dbSize - status.dbSizeInUse,
       quotaBytes: quotaOf(member),

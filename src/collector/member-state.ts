@@ -31,6 +31,8 @@ export interface MemberState {
   hasAnswered: boolean | undefined;
   /** The last answer, of any age. */
   status: StatusResponse | undefined;
+  /** Whether it has applied nothing between its last two responses. */
+  isIdle?: boolean;
   answerMs: number;
   /** Since when it has not answered. */
   lostAtMs: number;

@@ -83,6 +83,7 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
     lastBackupMs: inMs(value("etcdx_last_backup_seconds")) || undefined,
     isBackupFailing: value("etcdx_backup_failing") === 1,
     isArchiveFailing: value("etcdx_archive_failing") === 1,
+    isUnprotected: value("etcdx_archive_unprotected") === 1,
     corruptFile: series("etcdx_corruption_detected_seconds")
       .find((each) => nowMs - each.value * 1000 < CORRUPTION_SHOWN_MS)
       ?.label("file"),
@@ -122,6 +123,9 @@ function observerIn(lines: readonly string[]): MetricFacts["observer"] {
     },
     equalMs: inMs(value("equal_seconds")) ?? 0,
     equalRevisions: value("equal_revisions") ?? 0,
+    lastEqualRevision: value("last_equal_revision"),
+    lastEqualMs: inMs(value("last_equal_seconds")),
+    v2WriteMs: inMs(value("last_v2_write_seconds")),
     oddVoters: labels("odd_voter", "member"),
     problems: labels("problem", "kind"),
     peakBytes: { memory: peak("memory"), disk: peak("disk") },
@@ -189,6 +193,10 @@ function listsIn(lines: readonly string[]) {
         // etcd counts the heartbeats of all its streams under this ID.
         .filter(([id]) => id !== "0"),
     ),
+    gaps: series("etcdx_archive_gap_seconds").map((each) => ({
+      revisions: each.label("revisions"),
+      unixMs: each.value * 1000,
+    })),
     certificates: series("etcdx_certificate_not_after_seconds").map((each) => ({
       port: each.label("port"),
       notAfterMs: each.value * 1000,

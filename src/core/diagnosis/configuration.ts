@@ -3,11 +3,9 @@
 // Rules about what the members run with: certificates, versions and settings.
 
 import { bytesText, spanText } from "../../base/quantity-text.ts";
-import { plannedDiskBytes } from "../../base/space.ts";
 import type { MemberFacts } from "./facts.ts";
 import {
   eachWith,
-  isEtcd,
   isUp,
   namesOf,
   type Outcome,
@@ -111,36 +109,4 @@ export const settings: Rule = (facts) => {
     };
   });
   return [...outcomes, ...eachWith("metrics", () => PASSED)(facts)];
-};
-
-export const migration: Rule = (facts) => {
-  const upstream = facts.members.filter(isEtcd);
-  if (upstream.length === 0) {
-    if (facts.members.some(({ metrics }) => metrics === undefined))
-      return unknown("not every member shows which program it runs");
-    return skipped("no member runs etcd");
-  }
-  const old = upstream.filter(({ status }) => /^3\.[0-4]\./.test(status?.version ?? ""));
-  const hasAlarm = facts.alarms?.length || facts.members.some(({ alarms }) => alarms.length > 0);
-  const isUnwell = hasAlarm || !facts.members.every(isUp) || facts.leader === undefined;
-  const obstacle =
-    old.length > 0
-      ? `upgrade ${namesOf(old)} to etcd 3.5 first`
-      : isUnwell && "every member must be up, without an alarm";
-  const largest = Math.max(...upstream.map(({ status }) => status?.usedBytes ?? 0));
-  const quotaBytes = Math.max(...upstream.map(({ status }) => status?.quotaBytes ?? 0));
-  const plan =
-    quotaBytes > 0
-      ? `; a full quota can need a disk of ${bytesText(plannedDiskBytes(quotaBytes))}`
-      : "";
-  return {
-    severity: "info",
-    summary: `the cluster is ${obstacle ? "not " : ""}ready for a rolling migration to etcdx`,
-    evidence:
-      obstacle ||
-      `${namesOf(upstream)} can be migrated, each with ${bytesText(3 * largest)} of free disk space${plan}`,
-    advice: "Before each member, run the preflight on its machine, with its flags:",
-    command: "etcdx server --check-config --config-file FILE",
-    page: "migration.md#the-preflight",
-  };
 };

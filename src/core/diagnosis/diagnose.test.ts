@@ -530,13 +530,6 @@ test.each<[string, Change]>([
   expect(problemsOf(facts).map(({ check }) => check)).toEqual(["members"]);
 });
 
-test("etcd 3.4 is not ready for a rolling migration, and 3.5 is", () => {
-  const summaryOf = (version: string) =>
-    diagnose(factsWith(all({ metrics: ETCD, status: { version } }))).findings.at(-1)?.summary;
-  expect(summaryOf("3.4.30")).toContain("is not ready");
-  expect(summaryOf("3.5.21")).toContain("is ready");
-});
-
 test("the migration check names the disk that a full quota needs, if etcd reports its quota", () => {
   const evidenceOf = (quotaBytes: number) =>
     diagnose(factsWith(all({ metrics: ETCD, status: { quotaBytes } }))).findings.at(-1)?.evidence;

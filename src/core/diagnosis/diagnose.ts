@@ -15,6 +15,7 @@ import {
   type Rule,
   unknown,
 } from "./finding.ts";
+import { migration } from "./migration.ts";
 import { observers, observes, withoutObservers } from "./observers.ts";
 import { withRedirect } from "./redirect.ts";
 import * as speed from "./speed.ts";
@@ -42,7 +43,7 @@ const CHECKS: Readonly<Record<string, readonly Rule[]>> = {
     storage.copySpace,
     storage.prefixQuotas,
   ],
-  backups: [upkeep.backupAttempts, upkeep.archive, upkeep.timelines, upkeep.backupAge],
+  backups: [upkeep.backupAttempts, upkeep.archive, upkeep.gaps, upkeep.timelines, upkeep.backupAge],
   certificates: [configuration.certificates],
   load: [speed.load],
   membership: [availability.learners, availability.voterCount, availability.advertisedUrls],
@@ -52,7 +53,7 @@ const CHECKS: Readonly<Record<string, readonly Rule[]>> = {
   versions: [configuration.faultyReleases, configuration.versions],
   settings: [configuration.settings],
   prefixes: [storage.prefixes],
-  migration: [configuration.migration],
+  migration: [migration],
 };
 const SEVERITIES = ["critical", "warning", "info"] as const;
 
@@ -124,7 +125,7 @@ export function diagnose(all: Facts): Diagnosis {
   const chosen = isObserved ? { observer: [() => observers(all)], ...CHECKS } : CHECKS;
   const findings: (Finding & { check: string })[] = [];
   const checks = Object.entries(chosen).map(([check, rules]): CheckResult => {
-    const outcomes = outcomesOf(check, rules, facts);
+    const outcomes = outcomesOf(check, rules, check === "migration" ? all : facts);
     const found = outcomes.filter(isFinding);
     // Scripts find different hashes under `alarms`, so they are listed there, and only once.
     for (const finding of check === "hashes" ? [] : found)

@@ -30,6 +30,8 @@ const status = object({
   index: number,
   appliedIndex: number,
   revision: maybe,
+  /** Whether the previous status had the same indexes and revision, so that they belong together. */
+  isIdle: optional(bool),
   /** What counts against the quota. */
   usedBytes: number,
   /** The part of the store's file that only a defragmentation releases. */
@@ -45,6 +47,10 @@ const observer = object({
   comparisons: object({ equal: number, different: number, notMade: number }),
   equalMs: number,
   equalRevisions: number,
+  /** The last comparison. Both are 0 unless it was equal. */
+  lastEqualRevision: maybe,
+  lastEqualMs: maybe,
+  v2WriteMs: maybe,
   oddVoters: texts,
   /** Each is an `ObserverProblem`. */
   problems: texts,
@@ -82,6 +88,10 @@ const metrics = object({
   prefixes: list(object({ prefix: text, usedBytes: number, limitBytes: number }), LONG_ITEMS_MAX),
   isBackupFailing: bool,
   isArchiveFailing: optional(bool),
+  /** Whether no backup follows the last gap of its archive yet. */
+  isUnprotected: optional(bool),
+  /** The revisions that its directory cannot restore, such as `5-90`, and the time of the next backup. */
+  gaps: optional(list(object({ revisions: text, unixMs: number }), ITEMS_MAX)),
   lastBackupMs: maybe,
   backupIntervalMs: maybe,
   isTimelineAmbiguous: optional(bool),

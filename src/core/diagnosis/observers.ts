@@ -18,6 +18,7 @@ import {
   type Rule,
   skipped,
 } from "./finding.ts";
+import { revisionDifference, V2_USE_MS, verdictOf } from "./migration.ts";
 import { diskSpace } from "./storage.ts";
 import * as upkeep from "./upkeep.ts";
 
@@ -29,6 +30,7 @@ const STEPS = { command: MEMBER_LIST, page: "observer.md#problems" };
 const LOCAL_RULES: readonly Rule[] = [
   upkeep.backupAttempts,
   upkeep.archive,
+  upkeep.gaps,
   upkeep.timelines,
   upkeep.backupAge,
   upkeep.corruption,
@@ -80,6 +82,7 @@ function* outcomesOf(member: MemberFacts, facts: Facts): Generator<Outcome> {
   const alone = { ...facts, members: [member], certificates: [] };
   if (report !== undefined) {
     yield* reported(report, member.metrics?.lastBackupMs, facts.atMs);
+    yield compared(report, revisionDifference(member, facts), facts);
     if (member.isObserver) yield* LOCAL_RULES.flatMap((rule) => rule(alone)).filter(isFinding);
   } else if (isUp(member)) yield* eachWith("metrics", () => skipped("it reports nothing"))(alone);
   else if (isConnected(member, facts) === false) yield down(member, facts);
@@ -120,7 +123,7 @@ function* reported(report: Report, backupMs: number | undefined, atMs: number): 
   const { lagMs } = report;
   const restorableMs = report.restorableMs || backupMs;
   const restore = restorableMs
-    ? `a restore is possible up to ${spanText(Math.max(atMs - restorableMs, 0))} ago`
+    ? `a restore is possible up to ${spanText(Math.max(atMs - restorableMs, 0))} ago, with --to latest`
     : "it knows of no backup yet";
   const isBehind = lagMs > LAG_MS_MAX;
   yield {
@@ -131,25 +134,33 @@ function* reported(report: Report, backupMs: number | undefined, atMs: number): 
     command: "etcdx util snapshot list BACKUP_DIR -w table",
     page: "observer.md#evidence",
   };
-  yield migration(report);
+  if (!report.v2WriteMs) return;
+  const v2AgeMs = Math.max(atMs - report.v2WriteMs, 0);
+  yield {
+    ...STEPS,
+    severity: v2AgeMs < V2_USE_MS ? "warning" : "info",
+    summary: "has discarded writes of API v2",
+    evidence: `the last was ${spanText(v2AgeMs)} ago; a restore or a migration loses the keys of that API`,
+    advice: "Move those clients and their keys to API v3, and remove --enable-v2 from the members:",
+    page: "observer.md#evidence",
+  };
 }
 
-function migration({ comparisons, equalMs, equalRevisions, peakBytes }: Report): Finding {
+function compared(report: Report, difference: string | undefined, facts: Facts): Finding {
+  const { comparisons, equalMs, equalRevisions, peakBytes } = report;
   const { equal, different, notMade } = comparisons;
   const run = `the same data as the voters for ${spanText(equalMs)} and ${countText(equalRevisions)} revisions`;
-  const [summary, answer] =
-    different > 0
-      ? ["has found a difference", "No, not until the difference is explained."]
-      : equalRevisions === 0
-        ? ["has not compared any write yet", "Unknown: each comparison needs a compaction."]
-        : [`has computed ${run}`, "Yes, as far as these writes show."];
+  const differs = different > 0 || difference !== undefined;
+  const same = equalRevisions === 0 ? "has not compared any write yet" : `has computed ${run}`;
+  const summary = differs ? "has found a difference" : same;
+  const { answer, reason } = verdictOf(facts);
   return {
-    severity: different > 0 ? "warning" : "info",
+    severity: differs ? "warning" : "info",
     summary,
     evidence:
-      `comparisons: ${equal} equal, ${different} different, ${notMade} not made; it has needed up to ` +
+      `${difference ? `${difference}; ` : ""}comparisons: ${equal} equal, ${different} different, ${notMade} not made; it has needed up to ` +
       `${bytesText(peakBytes.memory)} of memory and ${bytesText(peakBytes.disk)} of disk, without backups`,
-    advice: `Can you migrate? ${answer} An observer does not see reads and watches, for which a voter needs more memory and CPU. The preflight, on a voter's machine:`,
+    advice: `Can you migrate? ${answer}${reason ? `: ${reason}` : ", as far as these writes show"}. An observer does not see reads and watches, for which a voter needs more memory and CPU. The preflight, on a voter's machine:`,
     command: "etcdx server --check-config --config-file FILE",
     page: "observer.md#evidence",
   };

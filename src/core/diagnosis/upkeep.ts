@@ -59,6 +59,32 @@ export const archive = eachEtcdx(NO_BACKUPS, (metrics) => {
   };
 });
 
+export const gaps = eachEtcdx(NO_BACKUPS, (metrics) => {
+  const { isUnprotected, gaps = [] } = metrics;
+  const steps = { ...BACKUP_WARNING, page: "point-in-time-recovery.md#gaps" };
+  if (isUnprotected) {
+    return {
+      ...steps,
+      summary: "has unprotected writes",
+      evidence:
+        "its archive has a gap that no backup follows yet, so a restore from its files would lack the latest writes",
+      advice:
+        'Keep it running until it logs "made a backup", and keep its data directory. On its machine:',
+    };
+  }
+  if (gaps.length === 0) return ifScheduled(metrics);
+  const revisions = gaps.toSorted((a, b) => a.unixMs - b.unixMs).map((gap) => gap.revisions);
+  return {
+    ...steps,
+    // No action closes a gap, so a warning would last for as long as the backups.
+    severity: "info",
+    summary: "has gaps in its archive",
+    evidence: `its backup directory cannot restore the revisions ${revisions.join(", ")}`,
+    advice:
+      "To avoid gaps, keep its stops short, and raise --snapshot-catchup-entries at the voters. On its machine:",
+  };
+});
+
 export const timelines = eachEtcdx(NO_BACKUPS, (metrics) => {
   if (!metrics.isTimelineAmbiguous) return ifScheduled(metrics);
   return {

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { diagnose } from "./diagnose.ts";
+import type { Facts, MetricFacts } from "./facts.ts";
+import { type Change, factsWith, NOW_MS } from "./testing/sample-facts.ts";
+
+const HOUR_MS = 3_600_000;
+const AT_REST = { revision: 20_000, isIdle: true };
+const ETCD: Change = { metrics: { isEtcdx: false }, status: AT_REST };
+const SCANNED = { diverged: [], hashProblem: "" };
+
+/** Two members of etcd at revision 20,000, and an observer that has just found 19,000 equal. */
+function observed(report: Partial<MetricFacts["observer"]>, status = {}, rest = {}): Facts {
+  const observer = {
+    lagMs: 0,
+    restorableMs: NOW_MS,
+    comparisons: { equal: 1, different: 0, notMade: 0 },
+    equalMs: HOUR_MS,
+    equalRevisions: 19_000,
+    lastEqualRevision: 19_000,
+    lastEqualMs: NOW_MS,
+    v2WriteMs: 0,
+    oddVoters: [],
+    problems: [],
+    peakBytes: { memory: 1, disk: 1 },
+    ...report,
+  };
+  const own = {
+    isObserver: true,
+    isLearner: true,
+    metrics: { observer },
+    status: { ...AT_REST, ...status },
+  };
+  return factsWith([ETCD, ETCD, own], rest);
+}
+
+const OLD = { lastEqualMs: NOW_MS - 3 * HOUR_MS };
+const SUMMARIES = { Yes: "cluster is ready", No: "cluster is not ready", Unknown: "it is unknown" };
+
+test.each<[string, keyof typeof SUMMARIES, Facts]>([
+  ["no comparison", "Unknown", factsWith([ETCD, ETCD, ETCD])],
+  ["equal hashes", "Yes", factsWith([ETCD, ETCD, ETCD], SCANNED)],
+  ["different hashes", "No", factsWith([ETCD, ETCD, ETCD], { ...SCANNED, diverged: ["n2"] })],
+  [
+    "a scan that failed",
+    "Unknown",
+    factsWith([ETCD, ETCD, ETCD], { ...SCANNED, hashProblem: "no hash" }),
+  ],
+  ["etcd 3.4", "No", factsWith([ETCD, ETCD, { ...ETCD, status: { version: "3.4.30" } }], SCANNED)],
+  ["a recent comparison", "Yes", observed({})],
+  ["an old comparison", "Unknown", observed(OLD)],
+  [
+    "an old comparison of the current revision",
+    "Yes",
+    observed({ ...OLD, lastEqualRevision: 20_000 }),
+  ],
+  [
+    "a comparison of an old revision",
+    "Unknown",
+    observed({ lastEqualRevision: 5, equalRevisions: 5 }),
+  ],
+  [
+    "a last comparison that was not made",
+    "Unknown",
+    observed({ lastEqualRevision: 0 }, {}, SCANNED),
+  ],
+  [
+    "an earlier difference",
+    "No",
+    observed({ comparisons: { equal: 1, different: 1, notMade: 0 } }),
+  ],
+  ["voters that differ", "No", observed({ oddVoters: ["n1"] })],
+  ["another revision at the same index", "No", observed({}, { revision: 19_999 })],
+  ["another revision during writes", "Yes", observed({}, { revision: 19_999, isIdle: false })],
+  ["another revision at another index", "Yes", observed({}, { revision: 19_999, appliedIndex: 8 })],
+  ["writes of API v2", "No", observed({ v2WriteMs: NOW_MS - HOUR_MS })],
+  ["writes of API v2 that have ended", "Yes", observed({ v2WriteMs: NOW_MS - 25 * HOUR_MS })],
+])("with %s, every finding answers %s", (_, answer, facts) => {
+  const { findings } = diagnose(facts);
+  expect(findings.find(({ check }) => check === "migration")?.summary).toContain(SUMMARIES[answer]);
+  const answers = findings.flatMap(
+    ({ advice }) => /Can you migrate\? (\w+)/.exec(advice)?.[1] ?? [],
+  );
+  expect(answers).toEqual(facts.members.flatMap(({ isObserver }) => (isObserver ? answer : [])));
+});
+
+test("the check does not pass after a difference", () => {
+  const { checks } = diagnose(observed({}, { revision: 19_999 }));
+  expect(checks.find(({ check }) => check === "migration")?.status).toBe("warning");
+});
