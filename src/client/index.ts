@@ -35,7 +35,7 @@ export {
 export { type GrpcOptions, grpcTransport } from "./grpc-transport.ts";
 export { type HttpGetOptions, httpGet } from "./http-get.ts";
 export { keepAliveOnce, leaseKeepAlives, leaseRenewals } from "./lease-keep-alive.ts";
-export { WANTS_LEADER } from "./monitored-link.ts";
+export { STALL_CHECK, WANTS_LEADER } from "./monitored-link.ts";
 export type {
   AttemptFailure,
   CallOptions,

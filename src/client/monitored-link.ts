@@ -10,19 +10,26 @@ import type { CallEnd, CallRequest, Link, LinkCall, ResponseSink } from "./trans
 /** A member without a leader rejects calls with this metadata instead of letting them wait. */
 export const WANTS_LEADER = { hasleader: "true" };
 
+/** `HealthCheckResponse { status: NOT_SERVING }`. */
+const NOT_SERVING = Buffer.of(0x08, 0x02);
+/** gRPC's health check as a method whose response is true for a stalled member. */
+export const STALL_CHECK = {
+  path: "/grpc.health.v1.Health/Check",
+  request: { encode: (_: object): Uint8Array => new Uint8Array() },
+  response: { decode: (bytes: Uint8Array): boolean => NOT_SERVING.equals(bytes) },
+};
+
 /**
  * Any response shows that the endpoint is alive. HTTP/2 pings cannot do this job: etcd disconnects
  * clients that ping more often than every five seconds.
  */
 const PROBE: CallRequest = {
   kind: "probe",
-  path: "/grpc.health.v1.Health/Check",
+  path: STALL_CHECK.path,
   metadata: WANTS_LEADER,
   message: new Uint8Array(),
 };
 
-/** `HealthCheckResponse { status: NOT_SERVING }`. */
-const NOT_SERVING = Buffer.of(0x08, 0x02);
 /** One report of no leader may be an ordinary election; it is not worth moving streams for. */
 const LEADERLESS_REPORTS_TO_LEAVE = 3;
 
@@ -179,7 +186,7 @@ export class MonitoredLink {
     this.#ticksSinceProbe = 0;
     let reported: MemberProblem | undefined;
     const message = (response: Buffer): void => {
-      if (NOT_SERVING.equals(response)) reported = "stalled";
+      if (STALL_CHECK.response.decode(response)) reported = "stalled";
     };
     const end = (end: CallEnd): void => {
       // A link that accepts no calls can only be judged by its other traffic.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
-import { Client, type ClientOptions, RpcError } from "../../client/index.ts";
+import { Client, type ClientOptions, RpcError, STALL_CHECK } from "../../client/index.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { failureAdvice } from "../failures/failure-text.ts";
 
@@ -11,11 +11,12 @@ interface Answer {
   readonly endpoint: string;
   readonly index: number;
   readonly isLeader: boolean;
+  readonly isStalled: boolean;
 }
 
 /**
  * The options for the one member that work such as a snapshot disturbs least: a follower that has
- * applied as much as the others, else the leader.
+ * applied as much as the others, else the leader. A stalled member is the last choice.
  * @throws {CommandFailure} if none answers
  */
 export async function pickSnapshotSource(options: ClientOptions): Promise<ClientOptions> {
@@ -29,7 +30,8 @@ export async function pickSnapshotSource(options: ClientOptions): Promise<Client
       const status = await client.call(MaintenanceService.status, {}, limits);
       const { leader, header, raftAppliedIndex: index, isLearner } = status;
       if (leader === 0n || isLearner) return [];
-      return [{ endpoint, index, isLeader: leader === header?.memberId }];
+      const isStalled = await client.call(STALL_CHECK, {}, limits).catch(() => false);
+      return [{ endpoint, index, isStalled, isLeader: leader === header?.memberId }];
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       problems.push(`${endpoint}: ${failureAdvice(error)}`);
@@ -38,7 +40,10 @@ export async function pickSnapshotSource(options: ClientOptions): Promise<Client
       client.close();
     }
   };
-  const answers = (await Promise.all(options.endpoints.map(ask))).flat();
+  const all = (await Promise.all(options.endpoints.map(ask))).flat();
+  const answers = all.every(({ isStalled }) => isStalled)
+    ? all
+    : all.filter(({ isStalled }) => !isStalled);
   const most = Math.max(...answers.map(({ index }) => index));
   const followers = answers.filter(({ isLeader, index }) => !isLeader && most - index <= LAG_MAX);
   const chosen = followers[0] ?? answers.find(({ isLeader }) => isLeader) ?? answers[0];
