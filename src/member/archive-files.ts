@@ -19,6 +19,14 @@ export function archiveDirectory(backupDirectory: string): string {
   return join(backupDirectory, ARCHIVE_NAME);
 }
 
+/**
+ * Has an empty file for each member's last Raft snapshot that no entry followed, since no segment shows
+ * that gap. The name is that of a segment without entries, which ends at the snapshot.
+ */
+export function snapshotMarkerDirectory(backupDirectory: string): string {
+  return join(archiveDirectory(backupDirectory), ".snapshots");
+}
+
 /** Without the suffix of an encrypted file, so that a decrypted copy has the same name. */
 export function archiveSegmentName(segment: Segment): string {
   const { unixMs, timeline, memberId, firstIndex, lastIndex, revision, fingerprint } = segment;

@@ -11,6 +11,7 @@ export {
   type SegmentFile,
   segmentAt,
   segmentNamesFrom,
+  snapshotMarkerDirectory,
 } from "./archive-files.ts";
 export {
   backupName,

@@ -10,6 +10,7 @@ import {
   isEncrypted,
   positionInName,
   readRecord,
+  type SegmentFile,
   snapshotRevision,
   storedHash,
   uncheckedRecord,
@@ -34,6 +35,8 @@ export interface BackupInfo {
 
 /** The files in a backup directory or a bucket. */
 export interface Listing {
+  /** The markers of Raft snapshots, which are not uploaded to a bucket. */
+  readonly snapshots?: readonly SegmentFile[];
   readonly backups: readonly BackupInfo[];
   /** The paths of all files next to the backups, and in their archive. */
   readonly paths: readonly string[];

@@ -272,6 +272,7 @@ export interface TimesResponse {
   timesMs: number[];
   revisions: number[];
   sinceMs: number;
+  latestRevisions: number[];
 }
 
 export const TimesResponse: MessageCodec<TimesResponse> = {
@@ -281,6 +282,7 @@ export const TimesResponse: MessageCodec<TimesResponse> = {
       timesMs: [],
       revisions: [],
       sinceMs: 0,
+      latestRevisions: [],
     };
     return init === undefined ? message : complete(message, init);
   },
@@ -298,12 +300,18 @@ export const TimesResponse: MessageCodec<TimesResponse> = {
     for (const item of message.revisions) writer.number64(item);
     writer.close(start); }
     if (message.sinceMs !== undefined && message.sinceMs !== 0) { writer.uint32(24); writer.number64(message.sinceMs); }
+    if (message.latestRevisions !== undefined && message.latestRevisions.length > 0) {
+    writer.uint32(34);
+    const start = writer.open();
+    for (const item of message.latestRevisions) writer.number64(item);
+    writer.close(start); }
   },
   read(reader, begun) {
     const message: TimesResponse = begun ?? {
       timesMs: [],
       revisions: [],
       sinceMs: 0,
+      latestRevisions: [],
     };
     while (reader.position < reader.end) {
       const tag = reader.tag();
@@ -313,6 +321,8 @@ export const TimesResponse: MessageCodec<TimesResponse> = {
         case 16: message.revisions.push(reader.int64Number()); break;
         case 18: { const packed = reader.nested(); while (packed.position < packed.end) message.revisions.push(packed.int64Number()); } break;
         case 24: message.sinceMs = reader.int64Number(); break;
+        case 32: message.latestRevisions.push(reader.int64Number()); break;
+        case 34: { const packed = reader.nested(); while (packed.position < packed.end) message.latestRevisions.push(packed.int64Number()); } break;
         default: reader.skip(tag);
       }
     }

@@ -450,6 +450,7 @@ export const messageFields: Readonly<Record<string, readonly FieldRow[]>> = {
     [1,"times_ms","int64",true,""],
     [2,"revisions","int64",true,""],
     [3,"since_ms","int64",false,""],
+    [4,"latest_revisions","int64",true,""],
   ],
   "v3electionpb.CampaignRequest": [
     [1,"name","bytes",false,""],

@@ -16,8 +16,8 @@ const HOUR_MS = 3_600_000;
  * @throws {CommandFailure} for anything else, since other forms mean different days to different people
  */
 export function pointInTime(flag: string, text: string, nowMs = Date.now()): number {
-  const ago = parseGoDuration(text.replace(/^(\d+)d/, (_, days) => `${Number(days) * 24}h`));
-  if (ago.ok && ago.value >= 0n) return Math.round(nowMs - nanosecondsToMs(ago.value));
+  const ago = agoMs(text);
+  if (ago !== undefined) return Math.round(nowMs - ago);
   const written = dateOutputToRfc3339(text) ?? text;
   const [, date, hours = "00", minutes = "00", seconds = "00", fraction = "", zone = ""] =
     TIME.exec(written) ?? [];
@@ -43,6 +43,12 @@ export function pointInTime(flag: string, text: string, nowMs = Date.now()): num
     );
   }
   return unixMs;
+}
+
+/** The milliseconds of a time such as `10m` or `2d`; undefined for other forms. */
+export function agoMs(text: string): number | undefined {
+  const ago = parseGoDuration(text.replace(/^(\d+)d/, (_, days) => `${Number(days) * 24}h`));
+  return ago.ok && ago.value >= 0n ? nanosecondsToMs(ago.value) : undefined;
 }
 
 /** Like `pointInTime`, for the end of a range: a day without a time includes that day. */

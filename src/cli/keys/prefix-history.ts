@@ -11,7 +11,7 @@ import type { Client } from "../../client/index.ts";
 import { readCatalog } from "../../offline/archive/catalog.ts";
 import { type ArchiveSource, timelineOfCluster } from "../../offline/archive/choose-timeline.ts";
 import { addChange, type KeyChanges } from "../../offline/archive/key-changes.ts";
-import { pointText, type Target } from "../../offline/archive/target.ts";
+import { absenceWarnings, pointText, type Target } from "../../offline/archive/target.ts";
 import { runInWorker } from "../../offline/build/build-in-worker.ts";
 import type { ArchivedChanges } from "../../offline/build/replay-archive.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
@@ -47,6 +47,8 @@ export interface HistoryQuery {
   readonly target: Exclude<Target, { kind: "latest" }>;
   /** 0 for the first change after the target. */
   readonly untilRevision: number;
+  /** `--deleted`: only keys that do not exist now are written. */
+  readonly isDeletedOnly: boolean;
   /** Undefined to use only the cluster's history. */
   readonly archive:
     | {
@@ -59,8 +61,8 @@ export interface HistoryQuery {
 
 export interface PrefixHistory extends KeyChanges {
   readonly targetRevision: number;
-  /** Set if the changes between the archive and the cluster's history are unknown. */
-  readonly warning: string | undefined;
+  /** What is uncertain about the target or the changes. */
+  readonly warnings: readonly string[];
 }
 
 async function forServerVersion(query: HistoryQuery): Promise<HistoryQuery> {
@@ -112,11 +114,11 @@ async function liveHistory(query: HistoryQuery, live: Live, advice: string) {
   const other = query.archive
     ? `--to REVISION; ${advice}`
     : "--to REVISION or --from BACKUP_DIRECTORY";
-  const targetRevision =
+  const { revision: targetRevision, latest } =
     target.kind === "revision"
-      ? target.revision
+      ? { revision: target.revision, latest: target.revision }
       : await RevisionTimes.with(session.options, (times) =>
-          times.revisionAt(target.unixMs, other),
+          times.revisionsAt(target.unixMs, other),
         );
   if (targetRevision > current)
     throw failure(`revision ${targetRevision} is after the current one, ${current}`);
@@ -127,30 +129,41 @@ async function liveHistory(query: HistoryQuery, live: Live, advice: string) {
   }
   const changes = { untilRevision, keys: new Map(), bytes: 0 };
   await addLiveChanges(query, changes, targetRevision);
-  return { ...changes, targetRevision, warning: undefined };
+  return { ...changes, targetRevision, warnings: absenceWarnings(target, targetRevision, latest) };
 }
 
 async function archivedHistory(query: HistoryQuery, archive: Archive, live: Live) {
   const { oldest } = live;
   const { target, changes, lastRevision, problem } = await fromArchive(query, archive, oldest);
-  const warning = target.skipped.map((text) => `used an earlier backup, because ${text}`)[0];
-  const history = { ...changes, targetRevision: target.revision, warning };
-  if (problem === undefined) {
-    await addLiveChanges(query, history, lastRevision);
+  const { warnings } = target;
+  const history = { ...changes, targetRevision: target.revision, warnings };
+  if (problem === undefined || wantsAllKeys(query)) {
+    await addLiveChanges(query, history, Math.max(lastRevision, oldest));
     return history;
   }
   const unknown = `the changes in revisions ${lastRevision + 1} to ${oldest} are unknown: ${problem}`;
   if (changes.untilRevision === 0 || changes.untilRevision > lastRevision)
-    throw failure(`${unknown}; try again after the next segment, or with another member's archive`);
+    throw failure(
+      `${unknown}; try again after the next segment, or with another member's archive. --deleted without --until needs only the state at --to`,
+    );
   await addLiveChanges(query, history, oldest);
-  return { ...history, warning: `${unknown}; a key that was deleted again in them is restored` };
+  return {
+    ...history,
+    warnings: [...warnings, `${unknown}; a key that was deleted again in them is restored`],
+  };
+}
+
+/** Whether every missing key comes back, so that it does not matter when it was deleted. */
+export function wantsAllKeys({ isDeletedOnly, untilRevision }: HistoryQuery): boolean {
+  return isDeletedOnly && untilRevision === Number.POSITIVE_INFINITY;
 }
 
 async function fromArchive(
-  { call, range, target, untilRevision }: HistoryQuery,
+  query: HistoryQuery,
   archive: Archive,
   liveRevision: number,
 ): Promise<ArchivedChanges> {
+  const { call, range, target, untilRevision } = query;
   const wanted = { key: range.key, end: endOf(range.key, range.rangeEnd), untilRevision };
   const source = { ...archive, target };
   let result: unknown;
@@ -158,7 +171,7 @@ async function fromArchive(
     const directory = mkdtempSync(join(tmpdir(), "etcdx-undo-"));
     const job = { kind: "changes", spelling: [], source, directory, liveRevision } as const;
     try {
-      result = await runInWorker({ ...job, ...wanted }, hooks);
+      result = await runInWorker({ ...job, ...wanted, wantsAllKeys: wantsAllKeys(query) }, hooks);
     } finally {
       rmSync(directory, { recursive: true, force: true });
     }

@@ -63,10 +63,19 @@ export class RevisionTimes {
     unixMs: number,
     advice = "--from-rev REVISION or --snapshot FILE",
   ): Promise<number> {
+    return (await this.revisionsAt(unixMs, advice)).revision;
+  }
+
+  /** Like `revisionAt`. If every member that responds was behind then, the time lies between the two. */
+  async revisionsAt(unixMs: number, advice: string): Promise<{ revision: number; latest: number }> {
     const { answers, problem } = await this.#ask({ timesMs: [unixMs] });
     // A member that was behind has received it later than the others.
     const revision = Math.max(0, ...answers.flatMap(({ revisions }) => revisions));
-    if (revision > 0) return revision;
+    const bounds = answers.map(
+      ({ latestRevisions, revisions }) => latestRevisions[0] ?? revisions[0] ?? 0,
+    );
+    if (revision > 0)
+      return { revision, latest: Math.min(...bounds.filter((each) => each >= revision)) };
     if (answers.length > 0) {
       // Rounded up, so that it can be typed.
       const since = localTime(Math.min(...answers.map(({ sinceMs }) => sinceMs)) + 999);

@@ -31,6 +31,8 @@ export interface ChosenBackup {
   readonly catalog: ChosenTimeline;
   /** Undefined with a target: the replay chooses its backup. */
   readonly path: string | undefined;
+  /** What `--to` or `--at` meant when the command began. */
+  readonly point: Target;
 }
 
 /** Undefined without `--from`. */
@@ -53,7 +55,7 @@ export async function chosenBackup(
     if (conflict !== undefined) throw conflictError(catalog, conflict.paths);
     const advice = "name the file to restore, or set --at";
     const path = target ? undefined : newestBackup(catalog.backups, location, unixMs, advice);
-    return { catalog, path };
+    return { catalog, path, point };
   });
 }
 

@@ -53,20 +53,36 @@ export function replayedLines(request: RestoreRequest, replayed: Replayed): stri
   const { backup, index, entries, timeline, revision } = replayed;
   const catalog = request.archive?.catalog;
   const [ignored] = catalog?.ignored ?? [];
-  const why = catalog?.segments.some((each) => each.timeline === timeline)
-    ? "no segment has an entry between the backup and the target"
-    : `${request.snapshot} and its subdirectory archive have no segment that continues the backup`;
   return [
-    ...replayed.skipped.map((problem) => `Warning: used an earlier backup, because ${problem}`),
+    ...replayed.warnings.map((text) => `Warning: ${text}`),
     `Replayed ${backup} to ${pointText(replayed)}, entry ${index}`,
     `Applied ${entries} archived ${entries === 1 ? "entry" : "entries"} of timeline ${timeline ?? "unknown"}`,
-    ...(entries === 0 ? [`Warning: the result is the backup alone: ${why}`] : []),
+    ...endWarnings(request, replayed),
     ...(ignored === undefined
       ? []
       : [
           `Warning: ignored ${catalog?.ignored.length} renamed or compressed segments, such as ${ignored}`,
         ]),
     ...bumpWarnings(request, revision, catalog?.highestRevision ?? 0),
+  ];
+}
+
+/** The signs that the cluster went on after the end of the archive. */
+function endWarnings({ archive, snapshot }: RestoreRequest, replayed: Replayed): string[] {
+  if (archive?.target.kind !== "latest") return [];
+  const { segments, snapshots } = archive.catalog;
+  const reachesEnd = ({ timeline, lastIndex }: (typeof segments)[number]): boolean =>
+    timeline === replayed.timeline && lastIndex >= replayed.index;
+  const received = snapshots.findLast(reachesEnd);
+  if (received !== undefined && received.lastIndex > replayed.index) {
+    return [
+      `Warning: the result lacks the writes up to ${pointText(received)}. A member received them in a Raft ` +
+        "snapshot, and has saved no backup since. Keep its data directory, from which etcdx util recover can restore them",
+    ];
+  }
+  if (received !== undefined || segments.some(reachesEnd)) return [];
+  return [
+    `Warning: the result is the backup alone: ${snapshot} and its subdirectory archive have no segment that continues the backup`,
   ];
 }
 

@@ -32,11 +32,14 @@ export const undo = command({
     "reverts it. Compaction removes old values; `history` shows those that remain.\n\n" +
     "With --prefix, it reverts the first change under the prefix after --to, or all changes up to\n" +
     "--until. It shows what it would write, and asks. Keys that were changed later are kept. Locks, and\n" +
-    "keys whose lease has expired, are skipped. An interrupted run can be repeated.",
+    "keys whose lease has expired, are skipped. An interrupted run can be repeated.\n\n" +
+    "With --prefix and --deleted, it brings back every key that existed at --to and has been deleted\n" +
+    "since, up to --until. It changes no key that exists now.",
   examples: [
     "undo /app/config",
     "undo /app/config --rev 4711 --dry-run",
     "undo --prefix /app/ --to 4711 --from /backups",
+    "undo --prefix /app/ --to 4711 --deleted",
     "undo --prefix /app/ --to 10m --until latest",
   ],
   synopsis: "undo [options] <key>",
@@ -49,6 +52,9 @@ export const undo = command({
       "with --prefix, the last good revision or time, such as 4711, 10m or 2027-01-31T23:59",
     ),
     until: textFlag("with --prefix, the last revision to revert, or latest"),
+    deleted: boolFlag(
+      "with --prefix, bring back all keys deleted since --to, and change no others",
+    ),
     from: textFlag(
       "with --prefix, a backup directory or s3:// URL with an archive, for compacted history",
     ),
@@ -69,8 +75,8 @@ async function run(call: Call): Promise<number> {
     const { undoPrefix } = await import("../../cli/keys/undo-prefix.ts");
     return undoPrefix(call, word);
   }
-  const stray = ["to", "until", "from", "timeline", "history", "identity", "yes"].find((name) =>
-    values.changed(name),
+  const stray = ["to", "until", "deleted", "from", "timeline", "history", "identity", "yes"].find(
+    (name) => values.changed(name),
   );
   if (stray !== undefined) throw badArguments(`--${stray} needs --prefix`);
   const revision = values.counter("rev");

@@ -11,6 +11,8 @@ const TAKEOVER_SHARE = 0.25;
 const TAKEOVER_MS_MIN = 10_000;
 /** A time further ahead comes from a wrong clock. */
 const CLOCK_SKEW_MS_MAX = 60_000;
+/** Names have whole seconds, so two scheduled backups can seem this much closer than the interval. */
+const ROUNDING_MS = 2000;
 
 /** What a member records about a backup that it saves. */
 export interface BackupRecord {
@@ -60,13 +62,40 @@ export function reserveBytes(volumeBytes: number, storeBytes: number): number {
   return storeBytes + Math.min(WAL_RESERVE_BYTES, Math.floor(volumeBytes * WAL_RESERVE_SHARE_MAX));
 }
 
+/** `--backup-keep` and `--backup-interval`. */
+export interface Schedule {
+  readonly keep: number;
+  readonly intervalMs: number;
+}
+
+/**
+ * The backups beyond `keep`, of a list that begins with the oldest. These are usually the oldest ones.
+ * But each gap of the archive causes an *early* backup, less than an interval after the previous one.
+ * Early backups take at most half of the places, and then replace each other.
+ */
+export function surplusOf<B extends { readonly unixMs: number }>(
+  backups: readonly B[],
+  { keep, intervalMs }: Schedule,
+): B[] {
+  const count = backups.length - Math.max(keep, 1);
+  if (count <= 0) return [];
+  let scheduledMs = -Infinity;
+  const early = backups.filter(({ unixMs }) => {
+    const isEarly = unixMs >= scheduledMs && unixMs + ROUNDING_MS < scheduledMs + intervalMs;
+    if (!isEarly) scheduledMs = unixMs;
+    return isEarly;
+  });
+  const replaced = early.slice(0, -Math.max(Math.floor(keep / 2), 1));
+  return [...new Set([...replaced, ...backups])].slice(0, count);
+}
+
 /** The backups beyond `keep`, except those that await their upload. */
 export function expiredBackups(
   own: readonly RecordedBackup[],
-  keep: number,
+  schedule: Schedule,
   willUpload: (name: string) => boolean,
 ): RecordedBackup[] {
-  const surplus = own.slice(0, Math.max(own.length - Math.max(keep, 1), 0));
+  const surplus = surplusOf(own, schedule);
   return surplus.filter(({ name, record }) => !(record.isUploadPending && willUpload(name)));
 }
 

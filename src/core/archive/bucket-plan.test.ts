@@ -24,18 +24,24 @@ test.each([
   ["backups without a record, which do not count", "?AA??", 2, "1"],
   ["only backups without a record", "????", 1, ""],
 ])("retention with %s: %s, keeping %d", (_, members, keep, expired) => {
-  const plan = planBucket({ local: [], backups: files(members), records: [], keep });
+  const plan = planBucket({ local: [], backups: files(members), records: [], keep, intervalMs: 0 });
   expect(plan.expired.join(" ")).toBe(expired);
 });
 
 test("backups that are not uploaded yet let nothing expire, and the newest goes first", () => {
-  const plan = planBucket({ local: files("AAA", 3), backups: files("AA"), records: [], keep: 2 });
+  const plan = planBucket({
+    local: files("AAA", 3),
+    backups: files("AA"),
+    records: [],
+    keep: 2,
+    intervalMs: 0,
+  });
   expect(plan).toMatchObject({ upload: { name: "5" }, expired: [] });
 });
 
 test("a truncated backup is uploaded again, but not one that would expire immediately", () => {
   const upload = (backups: ReturnType<typeof files>) =>
-    planBucket({ local: files("AAA"), backups, records: [], keep: 2 }).upload?.name;
+    planBucket({ local: files("AAA"), backups, records: [], keep: 2, intervalMs: 0 }).upload?.name;
   expect([upload(files("aA", 2)), upload(files("AA", 2))]).toEqual(["2", undefined]);
 });
 
@@ -45,7 +51,9 @@ test("a record expires with its backup, or shows an unfinished upload", () => {
     name: `r${each.name}`,
     backup: each.name,
   }));
-  expect(planBucket({ local: [], backups: files("AA", 2), records, keep: 1 })).toMatchObject({
+  expect(
+    planBucket({ local: [], backups: files("AA", 2), records, keep: 1, intervalMs: 0 }),
+  ).toMatchObject({
     expired: ["2", "r1", "r2"],
     unfinished: ["1"],
   });
@@ -59,7 +67,13 @@ test.each([
   ["follows the newest backup", 2, 13, 20, true],
   ["precedes all backups, of which none expires", 4, 1, 1, true],
 ])("whether a segment is kept that %s", (_, keep, firstIndex, lastIndex, isKept) => {
-  const plan = planBucket({ local: [], backups: files("AAA", 10), records: [], keep });
+  const plan = planBucket({
+    local: [],
+    backups: files("AAA", 10),
+    records: [],
+    keep,
+    intervalMs: 0,
+  });
   const segment = { timeline: "a", memberId: 1n, unixMs: 0, revision: 1, fingerprint: 1 };
   expect(keepsSegment(plan, { ...segment, firstIndex, lastIndex })).toBe(isKept);
 });
@@ -77,3 +91,19 @@ test.each([
     expect(mirrorState({ hasNewFailure, lacksBackup, hasCurrentBacklog })).toBe(state);
   },
 );
+
+test("early backups replace each other, and are not uploaded again", () => {
+  const minutes = [0, 60, 120, 121, 122, 123, 124];
+  const all = files("AAAAAAA").map((file, at) => ({
+    ...file,
+    unixMs: 60_000 * (minutes[at] ?? 0),
+  }));
+  const plan = (backups: typeof all) =>
+    planBucket({ local: all, backups, records: [], keep: 4, intervalMs: 3_600_000 });
+  const { expired, oldest } = plan(all);
+  expect([expired, oldest?.name]).toEqual([["1", "4", "5"], "2"]);
+  expect(plan(all.filter(({ name }) => !expired.includes(name)))).toMatchObject({
+    expired: [],
+    upload: undefined,
+  });
+});

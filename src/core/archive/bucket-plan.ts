@@ -2,6 +2,7 @@
 //
 // What a member uploads to a bucket and deletes from it. All files here are of the member's own log.
 
+import { type Schedule, surplusOf } from "./backups.ts";
 import { type Base, byPosition } from "./chains.ts";
 import type { Segment } from "./segment.ts";
 
@@ -12,36 +13,36 @@ export interface PlannedFile extends Pick<Base, "index" | "unixMs"> {
   readonly memberId: bigint | undefined;
 }
 
-export interface BucketState<Local extends PlannedFile> {
+export interface BucketState<Local extends PlannedFile> extends Schedule {
   /** The backups in the directory that this member may upload. */
   readonly local: readonly Local[];
   readonly backups: readonly (PlannedFile & { readonly isTruncated: boolean })[];
   /** An empty object that precedes the upload of each backup. */
   readonly records: readonly (PlannedFile & { readonly backup: string })[];
-  readonly keep: number;
 }
 
 export type BucketPlan = ReturnType<typeof planBucket>;
 
 /** Only complete backups in the bucket let others expire, so the plan is safe while uploads fail. */
 export function planBucket<Local extends PlannedFile>(state: BucketState<Local>) {
-  const { local, backups, records, keep } = state;
+  const { local, backups, records } = state;
   const stored = backups.filter(({ isTruncated }) => !isTruncated).sort(byPosition);
   const storedNames = new Set(stored.map(({ name }) => name));
   const missing = local.filter(({ name }) => !storedNames.has(name)).sort(byPosition);
-  const oldest = oldestKept(stored, keep);
-  const oldestAfterUploads = oldestKept([...stored, ...missing], keep);
-  const oldRecords = records.filter((record) => precedes(record, oldest));
+  const now = retentionOf(stored, state);
+  const afterUploads = retentionOf([...stored, ...missing], state);
+  // A backup that only expires now would be uploaded again.
+  const expires = (file: PlannedFile): boolean => now.expires(file) && afterUploads.expires(file);
+  const oldest = now.isFull ? stored.find((backup) => !expires(backup)) : undefined;
+  const oldRecords = records.filter((record) => expires({ ...record, name: record.backup }));
   const listedNames = new Set(backups.map(({ name }) => name));
   return {
     /** The newest missing backup, unless it would expire immediately. */
-    upload: missing.findLast((backup) => !precedes(backup, oldestAfterUploads)),
+    upload: missing.findLast((backup) => !afterUploads.expires(backup)),
     newest: stored.at(-1),
     /** Undefined if nothing expires. */
     oldest,
-    expired: [...backups.filter((each) => precedes(each, oldest)), ...oldRecords].map(
-      ({ name }) => name,
-    ),
+    expired: [...backups.filter(expires), ...oldRecords].map(({ name }) => name),
     /** Expired backups whose upload has begun but never finished. */
     unfinished: oldRecords.map(({ backup }) => backup).filter((name) => !listedNames.has(name)),
   };
@@ -85,16 +86,22 @@ function precedes(file: PlannedFile, oldest: PlannedFile | undefined): boolean {
  * Several members may upload a backup in each interval, so `keep` counts rounds: runs of backups in
  * which no member occurs twice. For members A, B and C, `AB AB AC AC` is four rounds.
  */
-function oldestKept(backups: readonly PlannedFile[], keep: number): PlannedFile | undefined {
-  const round = new Set<bigint>();
-  let rounds = 1;
-  return backups.toSorted(byPosition).findLast(({ memberId }) => {
-    if (memberId === undefined) return false;
-    if (round.has(memberId)) {
-      round.clear();
-      rounds++;
+function retentionOf(backups: readonly PlannedFile[], schedule: Schedule) {
+  // Each round is represented by its newest backup.
+  const rounds = new Map<PlannedFile, PlannedFile[]>();
+  let round: PlannedFile[] | undefined;
+  for (const backup of backups.toSorted(byPosition).reverse()) {
+    if (backup.memberId === undefined) continue;
+    if (round === undefined || round.some(({ memberId }) => memberId === backup.memberId)) {
+      round = [];
+      rounds.set(backup, round);
     }
-    round.add(memberId);
-    return rounds >= keep;
-  });
+    round.push(backup);
+  }
+  const newest = [...rounds.keys()].reverse();
+  const surplus = surplusOf(newest, schedule).flatMap((each) => rounds.get(each) ?? []);
+  const names = new Set(surplus.map(({ name }) => name));
+  const isFull = rounds.size >= schedule.keep;
+  const oldest = isFull ? newest.find(({ name }) => !names.has(name)) : undefined;
+  return { isFull, expires: (file: PlannedFile) => names.has(file.name) || precedes(file, oldest) };
 }

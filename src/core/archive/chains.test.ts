@@ -5,6 +5,7 @@ import {
   type Base,
   chainStart,
   expiredSegments,
+  gapsOf,
   type Segment,
   TimeMarks,
   windowOf,
@@ -54,4 +55,27 @@ test("marks are bounded, and the newest stays", () => {
   expect(marks.all.length).toBeLessThanOrEqual(65_536);
   expect(marks.take(200_000).at(-1)?.index).toBe(200_000);
   expect(marks.all).toEqual([]);
+});
+
+test.each([
+  ["a hole between segments", [segment(5, 12), segment(28, 40)], [[13, 29]]],
+  ["a hole that another member fills", [segment(5, 12), segment(9, 29), segment(28, 40)], []],
+  ["an archive that was enabled later", [segment(28, 40)], []],
+  ["a backup whose segment is not written yet", [segment(5, 12)], []],
+])("the gaps with %s", (_, segments, expected) => {
+  const gaps = gapsOf([base(30), base(10)], segments);
+  expect(gaps.map(({ firstRevision, lastRevision }) => [firstRevision, lastRevision])).toEqual(
+    expected,
+  );
+});
+
+test("a mark that replaces a late or much earlier one is late", () => {
+  const marks = new TimeMarks();
+  marks.add({ index: 1, revision: 1, unixMs: 5000, earliestMs: 0 });
+  for (let index = 2; index < 70_000; index++)
+    marks.add({ index, revision: 1, unixMs: 5000 * (index - 1) });
+  expect(marks.all.slice(0, 2)).toMatchObject([
+    { index: 2, earliestMs: 0 },
+    { index: 4, earliestMs: 10_000 },
+  ]);
 });

@@ -54,6 +54,32 @@ export function windowOf(base: Base, segments: readonly Segment[]): Window {
   return end;
 }
 
+/** Revisions between two chains, which cannot be restored. The backup that follows is from `unixMs`. */
+export interface Gap {
+  readonly firstRevision: number;
+  readonly lastRevision: number;
+  readonly unixMs: number;
+}
+
+/**
+ * The gaps of one timeline, oldest first. Before the first segment and after the last, the archive
+ * was not enabled, was moved away or is still to be written, which is no gap.
+ */
+export function gapsOf(bases: readonly Base[], segments: readonly Segment[]): Gap[] {
+  const [first = Infinity, last = 0] = [segments[0]?.firstIndex, segments.at(-1)?.firstIndex];
+  const gaps: Gap[] = [];
+  let end: Window | undefined;
+  for (const base of bases.toSorted(byPosition)) {
+    const { index, revision, unixMs } = base;
+    if (end && index <= end.index) continue;
+    const isInside = end && first <= end.index + 1 && end.index + 1 < last;
+    if (end && isInside && revision > end.revision + 1)
+      gaps.push({ firstRevision: end.revision + 1, lastRevision: revision - 1, unixMs });
+    end = windowOf(base, segments);
+  }
+  return gaps;
+}
+
 /** The first entry of the unbroken run of `segments`, ordered as above, that includes `last`. */
 export function chainStart(last: Segment, segments: readonly Segment[]): number {
   return segments.reduceRight(

@@ -28,6 +28,8 @@ export {
   chainStart,
   continues,
   expiredSegments,
+  type Gap,
+  gapsOf,
   hasNext,
   type Position,
   type Window,
@@ -52,7 +54,7 @@ export {
   type SegmentBody,
   SegmentError,
 } from "./segment.ts";
-export { type TimeMark, TimeMarks } from "./time-marks.ts";
+export { LATE_MS, type TimeMark, TimeMarks } from "./time-marks.ts";
 export {
   clusterOf,
   EMPTY_GENERATION,

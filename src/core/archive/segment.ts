@@ -3,6 +3,7 @@
 import { equalBytes } from "../../base/bytes.ts";
 import type { CreateDigest } from "../../base/contracts/digest.ts";
 import { crc32c } from "../../base/crc32c.ts";
+import { varintBytes } from "../../base/varint.ts";
 import { WireReader } from "../../base/wire-reader.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import { decodeRequest } from "../apply/index.ts";
@@ -19,6 +20,8 @@ import type { TimelineId } from "./timeline-id.ts";
 
 const FORMAT = "etcdx archive 1";
 const HASH_BYTES = 32;
+/** Varint field 15 begins the entry of a late mark. Releases up to 0.8.0 skip it as an unknown field. */
+const EARLIEST_TAG = 0x78;
 
 /** What the name of a segment says. Time, revision and fingerprint are those of its last entry. */
 export interface Segment {
@@ -69,8 +72,11 @@ export function encodeSegment(name: string, body: SegmentBody, digest: CreateDig
   writer.uint32(marks.length);
   for (const { index, revision, unixMs } of marks)
     for (const number of [index, revision, unixMs]) writer.number64(number);
+  const earliest = new Map(marks.map(({ index, earliestMs }) => [index, earliestMs]));
   for (const entry of entries) {
-    writer.uint32(entrySize(entry));
+    const ms = earliest.get(entry.index);
+    writer.uint32(entrySize(entry) + (ms === undefined ? 0 : 1 + varintBytes(ms)));
+    if (ms !== undefined) for (const number of [EARLIEST_TAG, ms]) writer.number64(number);
     encodeEntry(entry, writer);
   }
   writer.raw(hashOf(writer.view(), digest));
@@ -93,8 +99,18 @@ export function decodeSegment(name: string, bytes: Uint8Array, digest: CreateDig
     unixMs: reader.uint64Number(),
   }));
   const entries: Entry[] = [];
-  while (reader.position < end) entries.push(decodeEntry(reader.nested()));
-  return { previous, marks, entries };
+  const earliest = new Map<number, number>();
+  while (reader.position < end) {
+    const fields = reader.nested();
+    const isLate = bytes[fields.position] === EARLIEST_TAG;
+    if (isLate) fields.uint32();
+    const ms = isLate ? fields.uint64Number() : undefined;
+    const entry = decodeEntry(fields);
+    entries.push(entry);
+    if (ms !== undefined) earliest.set(entry.index, ms);
+  }
+  const withEarliest = marks.map((mark) => ({ ...mark, earliestMs: earliest.get(mark.index) }));
+  return { previous, marks: withEarliest, entries };
 }
 
 function hashOf(bytes: Uint8Array, digest: CreateDigest): Uint8Array {

@@ -1,6 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { bool, list, number, object, oneOf, type TypeOf, text } from "../../base/json-shape.ts";
+import {
+  bool,
+  list,
+  number,
+  object,
+  oneOf,
+  optional,
+  type TypeOf,
+  text,
+} from "../../base/json-shape.ts";
 
 const VOTERS_MAX = 100;
 
@@ -14,6 +23,10 @@ export const evidenceShape = object({
   copiedRevision: number,
   /** From the first start or the last difference, to the last equal comparison; shifted by `equalAfterGap`. */
   equal: object({ sinceMs: number, untilMs: number, revisions: number }),
+  /** The revision of the last comparison, if it was equal and no Raft snapshot has followed. */
+  equalRevision: optional(number),
+  /** When the observer last discarded a write of API v2. */
+  v2WriteMs: optional(number),
   /** The result of the last comparison that was made. */
   differs: bool,
   oddVoters: list(text, VOTERS_MAX),
@@ -35,6 +48,8 @@ export function newEvidence(nowMs: number): Evidence {
     comparedRevision: 0,
     copiedRevision: 0,
     equal: { sinceMs: nowMs, untilMs: nowMs, revisions: 0 },
+    equalRevision: undefined,
+    v2WriteMs: undefined,
     differs: false,
     oddVoters: [],
     peakBytes: { memory: 0, disk: 0 },
@@ -69,6 +84,7 @@ export function withComparison(
   const counted = {
     ...before,
     comparisons,
+    equalRevision: result === "equal" ? revision : undefined,
     comparedRevision: Math.max(revision, before.comparedRevision),
   };
   if (result === "not_made") return { ...counted, equal: equalAfterGap(before, nowMs) };

@@ -25,12 +25,18 @@ export class WalTail {
   #committedBytes = 0;
   /** A later record may still replace these. */
   #uncommitted: Entry[] = [];
+  #snapshotIndex = 0;
   #position: (DecoderPosition & { readonly sequence: number }) | undefined;
 
   constructor(disk: Disk, directory: string, firstIndex: number) {
     this.#disk = disk;
     this.#directory = directory;
     this.#next = firstIndex;
+  }
+
+  /** The index of a snapshot from the leader after which no entry has been read; 0 for none. */
+  get snapshotIndex(): number {
+    return this.#snapshotIndex >= this.#next ? this.#snapshotIndex : 0;
   }
 
   /** How many WAL files have been started since the one that is being read. */
@@ -124,7 +130,7 @@ export class WalTail {
     state: ({ commit }) => void this.#commit(commit),
     snapshot: ({ index }) => {
       // A member's own snapshots follow their commit; one from the leader replaces the log.
-      if (index >= this.#next) this.#uncommitted = [];
+      if (index >= this.#next) [this.#uncommitted, this.#snapshotIndex] = [[], index];
       return undefined;
     },
   };

@@ -24,12 +24,14 @@ import {
   databasePosition,
   decodeOrigin,
   isOriginRecord,
+  listArchive,
   objectRecordIn,
   positionInName,
   type RecordedOrigin,
   recordsDirectory,
   type SegmentFile,
   segmentAt,
+  snapshotMarkerDirectory,
 } from "../../member/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { type BackupInfo, backupsIn, isTruncated, type Listing } from "../backups.ts";
@@ -56,6 +58,8 @@ export interface Catalog {
   readonly bases: readonly ChainBase[];
   /** Of all timelines, by their first index. */
   readonly segments: readonly SegmentFile[];
+  /** The states that members have received as Raft snapshots, as segments without entries. */
+  readonly snapshots: readonly SegmentFile[];
   readonly timelines: readonly TimelineSpan[];
   /** Of all files, whatever their timeline is. */
   readonly highestRevision: number;
@@ -78,7 +82,7 @@ export async function readCatalog(
   const listing = isBucketUrl(location)
     ? await (await import("./bucket-listing.ts")).bucketListing(location)
     : directoryListing(disk, location);
-  const { paths, records } = listing;
+  const { paths, records, snapshots = [] } = listing;
   // A directory has such records too if it is a copy of a bucket.
   const objectRecords = records.flatMap((path) => objectRecordIn(basename(path)) ?? []);
   const recordOf = new Map(objectRecords.map((record) => [record.backup, record]));
@@ -116,6 +120,7 @@ export async function readCatalog(
     backups,
     bases,
     segments,
+    snapshots,
     timelines,
     highestRevision,
     ignored,
@@ -154,6 +159,7 @@ function directoryListing(disk: Disk, directory: string): Listing {
   const records = recordsDirectory(resolve(directory));
   return {
     backups,
+    snapshots: listArchive(disk, snapshotMarkerDirectory(resolve(directory))),
     records: disk.list(records).map((name) => resolve(records, name)),
     readText: async (path) => readSmallFile(disk, path),
     paths: folders.flatMap((folder) => disk.list(folder).map((name) => resolve(folder, name))),

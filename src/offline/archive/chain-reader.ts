@@ -76,15 +76,21 @@ export class ChainReader {
     this.#cache = new SegmentCache(disk, this.#own, identities);
   }
 
-  /** What the segments say about the backup's last entry; it was applied by `appliedMs`, if known. */
-  async start(): Promise<Applied & { readonly appliedMs: number | undefined }> {
+  /**
+   * What the segments say about the backup's last entry. It was applied by `appliedMs`, and if
+   * `isTimeKnown`, hardly earlier.
+   */
+  async start(): Promise<Applied & { appliedMs: number | undefined; isTimeKnown: boolean }> {
+    let isTimeKnown = false;
     const start = { ...this.#base, fingerprint: this.#base.fingerprint ?? 0 };
     const { index, path } = start;
     let found: { file: SegmentFile; fingerprint: number; appliedMs: number }[] = [];
     for (const file of this.#own.filter(({ firstIndex }) => firstIndex <= index + 1)) {
       const body = await this.#read(file, start);
       if (typeof body === "string") continue;
-      const { unixMs: appliedMs } = body.marks.find((each) => each.index >= index) ?? file;
+      const mark = body.marks.find((each) => each.index >= index);
+      const { unixMs: appliedMs } = mark ?? file;
+      isTimeKnown ||= file.firstIndex <= index && mark?.earliestMs === undefined;
       found.push({ file, fingerprint: fingerprintIn(body, file, index), appliedMs });
     }
     const timelines = (): number[] => [...new Set(found.flatMap((each) => each.fingerprint || []))];
@@ -100,7 +106,7 @@ export class ChainReader {
     const earliest = (among: typeof found): number | undefined =>
       among.map(({ appliedMs }) => appliedMs).sort((a, b) => a - b)[0];
     const unixMs = earliest(found.filter(({ file }) => file.firstIndex <= index)) ?? start.unixMs;
-    return { ...start, fingerprint, unixMs, appliedMs: earliest(found) };
+    return { ...start, fingerprint, unixMs, appliedMs: earliest(found), isTimeKnown };
   }
 
   /** The next entries that some member had applied by `untilMs`. */

@@ -20,6 +20,8 @@ export interface Chain {
   readonly base: ChainBase;
   readonly reader: ChainReader;
   readonly start: Applied;
+  /** Set if the backup itself may be later than the target. */
+  readonly warning: string | undefined;
 }
 
 /**
@@ -45,12 +47,19 @@ export async function* chainsTo(disk: Disk, source: ArchiveSource): AsyncGenerat
   let isFound = false;
   for (const base of bases) {
     const reader = readerOf(base);
-    const { appliedMs = Infinity, ...start } = await reader.start();
+    const { appliedMs = Infinity, isTimeKnown, ...start } = await reader.start();
     const latestMs = Math.min(appliedMs, base.unixMs + BACKUP_START_MS_MAX);
-    if (target.kind === "time" && latestMs > target.unixMs && !isOnlyAt(base, bases, target.unixMs))
-      continue;
+    let warning: string | undefined;
+    if (target.kind === "time" && latestMs > target.unixMs) {
+      // The time in a backup's name is printed as recoverable, also where no earlier chain reaches it.
+      const isPrinted = base.unixMs === target.unixMs;
+      const hasOther = bases.some((each) => each !== base && each.window.unixMs >= target.unixMs);
+      if (hasOther || (isTimeKnown && !isPrinted)) continue;
+      if (!isPrinted)
+        warning = `${base.path} was begun shortly before ${targetText(target)}, and no segment shows the time of its last write, so it may have later writes, up to revision ${base.revision}`;
+    }
     isFound = true;
-    yield { base, reader, start };
+    yield { base, reader, start, warning };
   }
   if (isFound) return;
   if (target.kind === "latest" || catalog.bases.length === 0)
@@ -107,13 +116,6 @@ async function differingOverlap(disk: Disk, { catalog, identities }: ArchiveSour
     if (fingerprints.size > 1) return { isOfSegments: true, paths: pair.map(({ path }) => path) };
   }
   return undefined;
-}
-
-/** The time in a backup's name is printed as recoverable, also where no earlier chain reaches it. */
-function isOnlyAt(base: ChainBase, bases: readonly ChainBase[], unixMs: number): boolean {
-  return (
-    base.unixMs === unixMs && bases.every((each) => each === base || each.window.unixMs < unixMs)
-  );
 }
 
 function basesFor(

@@ -13,6 +13,8 @@ export interface KeyChange {
   readonly existed: boolean;
   /** Undefined if the key did not exist, or was not part of the mistake. */
   readonly before: Pick<KeyValue, "value" | "lease"> | undefined;
+  /** The lease that the key had before its first change, and the revision of that change. */
+  readonly first?: { readonly lease: bigint; readonly revision: number };
   /** Of its last change. */
   revision: number;
   isDeleted: boolean;
@@ -43,7 +45,8 @@ export function addChange(
   const kv = previous();
   const isMistake = kv !== undefined && revision <= changes.untilRevision;
   const before = isMistake ? { value: copyBytes(kv.value), lease: kv.lease } : undefined;
-  changes.keys.set(name, { existed: kv !== undefined, before, revision, isDeleted });
+  const first = { lease: kv?.lease ?? 0n, revision };
+  changes.keys.set(name, { existed: kv !== undefined, before, first, revision, isDeleted });
   changes.bytes += BYTES_PER_KEY + key.length + (before?.value.length ?? 0);
   if (changes.bytes > BYTES_MAX)
     throw new OfflineError("the changed keys exceed 2 GiB; undo longer prefixes, one at a time");

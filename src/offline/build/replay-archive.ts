@@ -10,17 +10,18 @@ import { importRows } from "../../convert/index.ts";
 import { fingerprintOf, type TimelineId } from "../../core/archive/index.ts";
 import { type Backend, lmdbFormat, openLmdbBackend } from "../../core/backend/index.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
-import type { StoredEvent } from "../../core/mvcc/index.ts";
+import type { MvccStore, StoredEvent } from "../../core/mvcc/index.ts";
 import { databasePosition } from "../../member/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { EntryReplayer } from "../../server/bootstrap/index.ts";
+import { latestRevisionAt } from "../archive/absence.ts";
 import type { ChainBase } from "../archive/catalog.ts";
 import type { Applied, ChainPart } from "../archive/chain-reader.ts";
 import { type Chain, chainsTo, unreachable } from "../archive/choose-base.ts";
 import type { ArchiveSource } from "../archive/choose-timeline.ts";
 import { plainSnapshot } from "../archive/decryption.ts";
 import { addChange, type KeyChanges } from "../archive/key-changes.ts";
-import type { Target } from "../archive/target.ts";
+import { absenceWarnings, type Target } from "../archive/target.ts";
 import { checkHash } from "../check/check-hash.ts";
 import { CorruptFile, OfflineError } from "../errors.ts";
 
@@ -35,8 +36,8 @@ export interface Replayed extends Applied {
   readonly timeline: TimelineId | undefined;
   /** How many were applied to the backup. */
   readonly entries: number;
-  /** Why later backups were not used. */
-  readonly skipped: readonly string[];
+  /** Why later backups were not used, and why the state may not be that of the target. */
+  readonly warnings: readonly string[];
 }
 
 export interface ChangesJob {
@@ -47,6 +48,8 @@ export interface ChangesJob {
   /** Undefined for no end. */
   readonly end: Uint8Array | undefined;
   readonly untilRevision: number;
+  /** If changes are unknown, whether every key of the range counts as possibly deleted. */
+  readonly wantsAllKeys: boolean;
   /** The running cluster has the changes after this revision. */
   readonly liveRevision: number;
 }
@@ -61,38 +64,50 @@ export interface ArchivedChanges {
 
 /** Builds the state at the target as a store in a new directory, and returns the store's file. */
 export async function replayArchive(disk: Disk, source: ArchiveSource, directory: string) {
-  const replayed = await withReplay(disk, source, directory, async (replay) => replay.reached);
+  const replayed = await withReplay(disk, source, directory, async (target) => target);
   return { replayed, store: join(directory, lmdbFormat.DATA_FILE) };
 }
 
 /** The changes of a key range after the target. */
 export function archivedChanges(disk: Disk, job: ChangesJob): Promise<ArchivedChanges> {
   const { source, directory, key: from, end, untilRevision, liveRevision } = job;
-  return withReplay(disk, source, directory, async (replay) => {
-    const target = replay.reached;
+  return withReplay(disk, source, directory, async (target, replay) => {
     const changes: KeyChanges = { untilRevision, keys: new Map(), bytes: 0 };
     const take = ({ key, kind, main: revision }: StoredEvent): void => {
       if (compareBytes(key, from) < 0 || (end && compareBytes(key, end) >= 0)) return;
-      addChange(changes, { key, revision, isDeleted: kind === "delete" }, () => {
-        const bytes = replay.store.getAt(key, revision - 1);
-        return bytes && KeyValue.decode(bytes);
-      });
+      addChange(changes, { key, revision, isDeleted: kind === "delete" }, () =>
+        pairAt(replay.store, key, revision - 1),
+      );
     };
     const problem = await replay.to({ kind: "revision", revision: liveRevision }, take);
+    if (problem !== undefined && job.wantsAllKeys) addUnchanged(changes, replay.store, job);
     return { target, changes, lastRevision: replay.reached.revision, problem };
   });
+}
+
+/** Adds the keys that still have their value of the target, as if each had been written just now. */
+function addUnchanged(changes: KeyChanges, store: MvccStore, { key: from, end }: ChangesJob): void {
+  const revision = store.currentRevision;
+  const all = store.range(from, end ?? Uint8Array.of(0), { revision, limit: 0, keysOnly: true });
+  for (const { key } of all.kind === "ok" ? all.kvs : [])
+    addChange(changes, { key, revision, isDeleted: false }, () => pairAt(store, key, revision));
+}
+
+function pairAt(store: MvccStore, key: Uint8Array, revision: number): KeyValue | undefined {
+  const bytes = store.getAt(key, revision);
+  return bytes && KeyValue.decode(bytes);
 }
 
 async function withReplay<T>(
   disk: Disk,
   source: ArchiveSource,
   directory: string,
-  work: (replay: Replay) => Promise<T>,
+  work: (target: Replayed, replay: Replay) => Promise<T>,
 ): Promise<T> {
   const { chain, skipped } = await importFirstIntact(disk, source, directory);
   const backend = await openLmdbBackend(directory);
   try {
-    const replay = new Replay(backend, chain, skipped);
+    const replay = new Replay(backend, chain);
     const problem = await replay.to(source.target);
     if (problem !== undefined)
       throw unreachable(
@@ -101,7 +116,14 @@ async function withReplay<T>(
         [...skipped, problem].join("; "),
         replay.reached,
       );
-    const result = await work(replay);
+    const { reached } = replay;
+    const latestRevision = await latestRevisionAt(disk, source, reached);
+    const warnings = [
+      ...skipped.map((text) => `used an earlier backup, because ${text}`),
+      ...(chain.warning === undefined ? [] : [chain.warning]),
+      ...absenceWarnings(source.target, reached.revision, latestRevision),
+    ];
+    const result = await work({ ...reached, warnings }, replay);
     await backend.commit();
     return result;
   } finally {
@@ -161,12 +183,10 @@ class Replay {
   readonly #backend: Backend;
   readonly #chain: Chain;
   readonly #replayer: EntryReplayer;
-  readonly #skipped: readonly string[];
   #at: Applied;
   #committed: Promise<unknown> = Promise.resolve();
 
-  constructor(backend: Backend, chain: Chain, skipped: readonly string[]) {
-    this.#skipped = skipped;
+  constructor(backend: Backend, chain: Chain) {
     backend.limitBuffer(BUFFER_BYTES_MAX);
     this.#backend = backend;
     this.#chain = chain;
@@ -178,21 +198,11 @@ class Replay {
     return this.#replayer.store;
   }
 
-  get reached(): Replayed {
+  get reached(): Omit<Replayed, "warnings"> {
     const { index, term, revision, fingerprint, unixMs } = this.#at;
     const { path: backup, timeline } = this.#chain.base;
     const entries = index - this.#chain.base.index;
-    return {
-      index,
-      term,
-      revision,
-      fingerprint,
-      unixMs,
-      backup,
-      timeline,
-      entries,
-      skipped: this.#skipped,
-    };
+    return { index, term, revision, fingerprint, unixMs, backup, timeline, entries };
   }
 
   /** Returns why the target was not reached, if it was not. */

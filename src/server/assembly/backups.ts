@@ -81,6 +81,7 @@ export class BackupJobs {
       send: (request) => this.#volume.archive(request),
       appliedIndex: () => backend.boundary.consistentIndex,
       revision: () => engines.store.currentRevision,
+      behindSinceMs: () => this.#parts.upToDate.behindSinceMs,
       lastIndexAllowed: () =>
         this.#timeline.checked === undefined ? unchecked : engines.replica.durableIndexMax,
       timelineChecked: () => this.#timeline.idle(),
@@ -97,6 +98,11 @@ export class BackupJobs {
   onTurn(): void {
     this.#archive?.onTurn();
     this.#parts.backupStatus.bucketLag?.applied(this.#parts.backend.boundary.consistentIndex);
+  }
+
+  /** A Raft snapshot has replaced the data. */
+  onRestored(): void {
+    this.#archive?.onRestored();
   }
 
   /** The member must have published its name, which is the first request of a new log. */

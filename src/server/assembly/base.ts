@@ -9,13 +9,13 @@ import { openReceivedStore } from "../bootstrap/index.ts";
 import { SharedLoad } from "../clients/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import { HashJobs, LeaseRenewals, LongReads } from "../grpc/index.ts";
-import type { FileWatch } from "../jobs/index.ts";
+import { type FileWatch, UpToDateCheck } from "../jobs/index.ts";
 import { MetricRegistry } from "../observe/index.ts";
 import { type PeerClient, storeExporter } from "../peers/index.ts";
 import { Member, Slices, snapshotFiles } from "../replica/index.ts";
 import { BackendStorage } from "./backend-storage.ts";
 import type { Cleanup } from "./cleanup.ts";
-import { buildEngines, type Engines } from "./engines.ts";
+import { buildEngines, type EngineObserver, type Engines } from "./engines.ts";
 import { alarmLog } from "./logs/alarm-log.ts";
 import { authLog } from "./logs/auth-log.ts";
 import { logMemory } from "./logs/memory-log.ts";
@@ -65,6 +65,9 @@ export interface MemberBase extends Opened {
   readonly hashes: HashJobs;
   readonly renewals: LeaseRenewals;
   readonly backupStatus: BackupStatus;
+  readonly upToDate: UpToDateCheck;
+  /** Called after each request that was applied. */
+  readonly applyListeners: EngineObserver["applied"][];
   readonly timeline: TimelineFile;
   readonly exportStore: ReturnType<typeof storeExporter>;
   readonly requestTimes: RequestTimes;
@@ -76,11 +79,14 @@ export function buildBase(opened: Opened): MemberBase {
   const { config, state, backend, paths, disk, clock, timers, logger, failed } = opened;
   const metrics = new MetricRegistry();
   const leases = leaseMetrics(metrics);
+  const applyListeners: EngineObserver["applied"][] = [applyTimes(metrics)];
   const engines = buildEngines(opened, {
     leaseGranted: leases.granted,
     alarmChanged: alarmLog(logger),
     authChanged: authLog(logger),
-    applied: applyTimes(metrics),
+    applied: (request, result, tookMs) => {
+      for (const listener of applyListeners) listener(request, result, tookMs);
+    },
     raft: raftLog(logger),
   });
   const requests = requestTimes(metrics);
@@ -124,6 +130,8 @@ export function buildBase(opened: Opened): MemberBase {
     hashes: new HashJobs({ replica: member.loop, storage, slices, clock, times }),
     renewals: new LeaseRenewals(member.loop, clock),
     backupStatus: new BackupStatus(),
+    upToDate: new UpToDateCheck(member.loop, clock),
+    applyListeners,
     timeline: openTimeline(opened, engines),
     exportStore: timedExports(metrics, clock, storeExporter(paths, member, backend)),
     requestTimes: requests,

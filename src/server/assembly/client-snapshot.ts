@@ -2,11 +2,18 @@
 
 import { catchUp } from "../replica/index.ts";
 import type { MemberBase } from "./base.ts";
+import type { Peers } from "./peers.ts";
 
 const CALLER = "assembly/client-snapshot.ts";
 
-/** The state for `snapshot save`. As in etcd, a member that cannot be current sends what it has. */
-export async function openClientSnapshot(base: MemberBase): ReturnType<MemberBase["exportStore"]> {
+/**
+ * The state for `snapshot save`. As in etcd, a member that cannot be current sends what it has. It sends
+ * less than it has applied only as a last survivor.
+ */
+export async function openClientSnapshot(
+  base: MemberBase,
+  { links }: Peers,
+): ReturnType<MemberBase["exportStore"]> {
   const { config, member, logger } = base;
   const warn = (cause: string, nextStep: string): void =>
     logger.log("warn", CALLER, `${cause}; it may lack acknowledged writes`, {
@@ -21,9 +28,18 @@ export async function openClientSnapshot(base: MemberBase): ReturnType<MemberBas
   }
   return base.exportStore("database", [], async () => {
     if (await member.commitStoreUnlessStalled(config.requestTimeoutMs)) return;
+    // A stalled member does not campaign, so it can still name a leader that is gone.
+    const hasLeader = member.loop.status().leader !== 0n && !links.hasLostConnection(0);
+    if (
+      hasLeader &&
+      base.engines.replica.confState.voters.some((id) => id !== member.loop.memberId)
+    )
+      throw new Error(
+        "this member's WAL is stalled, so its snapshot would lack acknowledged writes; use another member",
+      );
     warn(
       "the snapshot has the store's last commit, because the WAL is stalled",
-      "save a snapshot at another member",
+      "if another member still runs, save a snapshot there",
     );
   });
 }

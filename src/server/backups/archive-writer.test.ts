@@ -6,6 +6,7 @@ import { crashEverywhere } from "../../../test/support/harness/every-crash.ts";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { decodeSegment } from "../../core/archive/index.ts";
+import { EMPTY_CONF_STATE } from "../../core/raft/index.ts";
 import { listSegments, Wal } from "../../core/wal/index.ts";
 import { backupNameWith, listArchive, listBackups, writeRecord } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
@@ -236,4 +237,18 @@ test("for a new segment, the oldest backup goes with its segments, but never the
   spareBytes = 1;
   await write(45);
   expect([archived(disk), writer.awaitsBackup]).toEqual([upTo(45, 41), false]);
+});
+
+test("a Raft snapshot that no entry follows ends the chain, also after a restart", async () => {
+  const disk = walOf(5);
+  await writerOn(disk).write(5);
+  const { wal } = Wal.open(disk, WAL, { index: 0, term: 0 });
+  wal.saveSnapshot(90, 1, { ...EMPTY_CONF_STATE, voters: [1n] });
+  wal.syncNow();
+  for (const gaps of [1, 0]) {
+    const { writer, write } = writerOn(disk);
+    await write(90);
+    expect([writer.chainStart, writer.gaps, writer.waitingSinceMs]).toEqual([91, gaps, undefined]);
+  }
+  expect(listArchive(disk, `${ARCHIVE}/.snapshots`)).toMatchObject([{ lastIndex: 90 }]);
 });

@@ -37,6 +37,7 @@ import {
   type Identity,
   listArchive,
   type SegmentFile,
+  snapshotMarkerDirectory,
 } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
 import { mayUpload, pendingDirectory, requireRecipients, spaceAdvice } from "./own-files.ts";
@@ -134,12 +135,31 @@ export class ArchiveWriter {
       if (this.#entries.length === 0)
         this.#entries = this.#tail.read(this.#marks.lastIndex, SEGMENT_BYTES_MAX);
       const [first, last] = [this.#entries[0], this.#entries.at(-1)];
-      if (first === undefined || last === undefined) return;
+      if (first === undefined || last === undefined)
+        return this.#passSnapshot(timeline, this.#tail.snapshotIndex);
       await this.#writeSegment(timeline, first, last);
       this.#entries = [];
       // The process also serves backups, and must notice that its member has exited.
       await setImmediate();
     }
+  }
+
+  /** Ends the chain at a Raft snapshot. In an idle cluster, no later entry would reveal the gap. */
+  #passSnapshot(timeline: TimelineId, index: number): void {
+    const mark = this.#marks.all.find((each) => each.index === index);
+    if (mark === undefined) return;
+    const { config, identity } = this.#options;
+    const directory = snapshotMarkerDirectory(config.directory);
+    const isMarked = (each: SegmentFile) => each.timeline === timeline && each.lastIndex === index;
+    if (!this.#own(directory).some(isMarked)) {
+      const position = { firstIndex: index + 1, lastIndex: index, fingerprint: 0 };
+      const name = archiveSegmentName({ ...mark, ...identity, ...position, timeline });
+      this.#replaceMarker(directory, name);
+      if (this.#last !== undefined) this.#gap(this.#last.lastIndex);
+    }
+    this.#last = undefined;
+    this.chainStart = index + 1;
+    this.#marks.take(index);
   }
 
   /** Continues after this member's last segment if the WAL has the same entry, else starts now. */
@@ -258,13 +278,13 @@ export class ArchiveWriter {
     return this.#listed(path).filter(({ memberId }) => memberId === identity.memberId);
   }
 
-  /** Keeps the name, or a restart would not know where to continue. */
-  #noteMoved(name: string): void {
+  /** Creates an empty file, and deletes this member's earlier ones in that directory. */
+  #replaceMarker(directory: string, name: string): void {
     const { disk } = this.#options;
-    makeDurableDirectory(disk, this.#movedPath, DIRECTORY_MODE);
-    const earlier = this.#own(this.#movedPath).filter(({ path }) => basename(path) !== name);
-    disk.open(join(this.#movedPath, name), "create", FILE_MODE).close();
-    disk.syncDirectory(this.#movedPath);
+    makeDurableDirectory(disk, directory, DIRECTORY_MODE);
+    const earlier = this.#own(directory).filter(({ path }) => basename(path) !== name);
+    disk.open(join(directory, name), "create", FILE_MODE).close();
+    disk.syncDirectory(directory);
     for (const { path } of earlier) disk.removeTree(path);
   }
 
@@ -277,7 +297,9 @@ export class ArchiveWriter {
       const path = join(this.#path, basename(marker));
       const isOwn = memberId === identity.memberId && timeline === this.#timeline;
       const done = (): void => {
-        if (isOwn && disk.stat(path) === undefined) this.#noteMoved(basename(path));
+        // Without the name, a restart would not know where to continue.
+        if (isOwn && disk.stat(path) === undefined)
+          this.#replaceMarker(this.#movedPath, basename(path));
         disk.removeTree(marker);
       };
       if (disk.stat(path) !== undefined) return { path, name: basename(path), done };

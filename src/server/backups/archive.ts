@@ -21,6 +21,8 @@ export interface ArchiveOptions {
   readonly send: (request: ArchiveRequest) => Promise<ArchiveResponse>;
   readonly appliedIndex: () => number;
   readonly revision: () => number;
+  /** Undefined while the member is up to date; otherwise when it last was, or 0. */
+  readonly behindSinceMs: () => number | undefined;
   /** Later entries wait, because their timeline is not known yet, or the WAL does not have them yet. */
   readonly lastIndexAllowed: () => number;
   /** Resolves when no check of the timeline is running. */
@@ -55,10 +57,23 @@ export class Archive {
 
   /** Entries may have been applied. */
   onTurn(): void {
-    const { appliedIndex, revision, clock } = this.#options;
+    const { appliedIndex, revision, behindSinceMs, status, clock } = this.#options;
     const index = appliedIndex();
     if (index <= this.#marks.lastIndex) return;
-    this.#marks.add({ index, revision: revision(), unixMs: Math.ceil(clock.unixMs()) });
+    // The first mark also stands for entries whose marks were lost with a process.
+    const earliestMs = this.#marks.lastIndex === 0 ? 0 : behindSinceMs();
+    const unixMs = Math.ceil(clock.unixMs());
+    this.#marks.add({ index, revision: revision(), unixMs, earliestMs });
+    status.archive.waitingSinceMs ??= unixMs;
+  }
+
+  /** A Raft snapshot has replaced the data. Only a backup can restore what it has brought. */
+  onRestored(): void {
+    const { status, appliedIndex, clock } = this.#options;
+    const unixMs = status.lacksSnapshot ? status.snapshot.unixMs : clock.unixMs();
+    status.snapshot = { index: appliedIndex(), unixMs };
+    this.onTurn();
+    this.#isDue = true;
   }
 
   writeNow(): void {
@@ -95,10 +110,8 @@ export class Archive {
   #send(kind: ArchiveRequest["kind"]): void {
     const { status, clock, send, otherMemberIds, lastIndexAllowed, responded } = this.#options;
     const marks = this.#marks.take(lastIndexAllowed());
-    const heldSinceMs = this.#marks.all[0]?.unixMs;
-    status.archive.waitingSinceMs ??= marks[0]?.unixMs;
     const done = send({ kind, marks, otherMemberIds: otherMemberIds() })
-      .then(({ newGaps, newSegments, waitingSinceMs = heldSinceMs, ...rest }) => {
+      .then(({ newGaps, newSegments, waitingSinceMs = this.#marks.all[0]?.unixMs, ...rest }) => {
         status.archive = { ...rest, waitingSinceMs, gaps: status.archive.gaps + newGaps };
         responded(newSegments > 0);
       })

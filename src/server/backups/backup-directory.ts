@@ -15,6 +15,8 @@ import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import type { BackupFile, RecordedBackup } from "../../core/archive/index.ts";
 import {
   endOf,
+  type Gap,
+  gapsOf,
   latestMeansOthers,
   type TimelineId,
   TimelineSpans,
@@ -27,12 +29,14 @@ import {
   ENCRYPTED_SUFFIX,
   type Identity,
   isOriginRecord,
+  listArchive,
   listBackups,
   originRecordName,
   type RecordedOrigin,
   readOrigin,
   recordPath,
   recordsDirectory,
+  snapshotMarkerDirectory,
   uploadName,
   writeOrigin,
   writeRecord,
@@ -59,6 +63,8 @@ const SPACE_CHECK_BYTES = 4 * 1024 * 1024;
 const UNFINISHED = /^(.+\.db)(?:\.([0-9a-f]+))?\.unfinished$/;
 /** Another member's unfinished file, or a record without its file, is left over after this time. */
 const LEFTOVER_MS = 3_600_000;
+/** Each gap that is reported is a series of a metric. */
+const GAPS_MAX = 10;
 
 export interface BackupDirectoryOptions {
   readonly config: BackupConfig;
@@ -130,6 +136,23 @@ export class BackupDirectory implements BackupStore {
     const names = disk.list(records).filter(isOriginRecord);
     const origins = names.flatMap((name) => readOrigin(disk, join(records, name)) ?? []);
     return latestMeansOthers(spans.list(origins), timeline(), nowMs);
+  }
+
+  async gaps(): Promise<Gap[]> {
+    const [{ disk }, timeline] = [this.#options, this.#options.timeline()];
+    const bases = backupsOf(disk, this.#path, timeline).map(({ record, unixMs }) => ({
+      index: 0,
+      ...record,
+      unixMs,
+    }));
+    const markers = listArchive(disk, snapshotMarkerDirectory(this.#path));
+    const segments = segmentsOf(disk, this.#path, timeline);
+    // A later marker shows that the archive went on after its last segment.
+    const lastStart = segments.at(-1)?.firstIndex ?? Infinity;
+    const later = markers.filter(
+      (each) => each.timeline === timeline && each.firstIndex > lastStart,
+    );
+    return gapsOf(bases, [...segments, ...later]).slice(-GAPS_MAX);
   }
 
   /** Creates the directory if it is missing. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { BucketLag } from "../../core/archive/index.ts";
+import type { BucketLag, Gap } from "../../core/archive/index.ts";
 
 /** The state of this member's backups, for metrics and peers. Times are Unix milliseconds, 0 for none. */
 export class BackupStatus {
@@ -28,6 +28,11 @@ export class BackupStatus {
     waitingSinceMs: undefined as number | undefined,
   };
 
+  /** The last Raft snapshot that this process has received with an archive enabled. */
+  snapshot = { index: 0, unixMs: 0 };
+  /** The latest gaps in the directory, oldest first. */
+  gaps: readonly Gap[] = [];
+
   /** Where a restore of the latest state would be refused, or would use another timeline. */
   readonly isAmbiguous = { directory: false, bucket: false };
 
@@ -38,6 +43,16 @@ export class BackupStatus {
     backups: { isUploadFailing: false, failures: 0 },
     segments: { isUploadFailing: false, failures: 0 },
   };
+
+  get lacksSnapshot(): boolean {
+    return this.backupIndex < this.snapshot.index;
+  }
+
+  /** Whether the directory cannot restore the latest writes, because no backup follows a gap yet. */
+  get isUnprotected(): boolean {
+    const { backupIndex, archive } = this;
+    return this.lacksSnapshot || (backupIndex > 0 && backupIndex + 1 < archive.chainStart);
+  }
 
   get isFailing(): boolean {
     const isUploadFailing = this.isUploadFailing || this.bucket.backups.isUploadFailing;

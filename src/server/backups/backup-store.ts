@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { BackupFile, RecordedBackup } from "../../core/archive/index.ts";
+import type { BackupFile, Gap, RecordedBackup } from "../../core/archive/index.ts";
 
 export type BackupChunk =
   | { readonly kind: "chunk"; readonly bytes: Uint8Array }
@@ -39,6 +39,8 @@ export interface BackupStore {
   removeExpired(): Promise<string[]>;
   /** Whether a restore of the latest state would be refused, or would use another timeline. */
   isAmbiguous(nowMs: number): Promise<boolean>;
+  /** The latest gaps of the member's timeline, oldest first. */
+  gaps(): Promise<Gap[]>;
   /** The newest backup that awaits its upload, except those that the given members have written. */
   pendingUpload(otherMemberIds: readonly bigint[]): Promise<PendingBackup | undefined>;
   markUploaded(backup: RecordedBackup): Promise<void>;

@@ -95,6 +95,10 @@ export class BackupVolume implements BackupStore {
     return this.#call("isAmbiguous", nowMs);
   }
 
+  gaps() {
+    return this.#call("gaps");
+  }
+
   firstRequestTag(appliedIndex: number) {
     return this.#call("firstRequestTag", appliedIndex);
   }

@@ -378,3 +378,16 @@ test.each([24, -24])("a clock step of %i hours neither stops nor adds backups", 
   await member.pass(1, HOUR_MS / 4);
   expect(site.files).toContain(backupName(site.clock.unixMs()));
 });
+
+test("each Raft snapshot gets a backup at once, and these do not displace the scheduled one", async () => {
+  const site = new Site();
+  const { status, pass } = site.member();
+  await pass(1);
+  const [scheduled] = site.files;
+  for (let count = 0; count < 4; count++) {
+    status.snapshot = { index: 60, unixMs: site.clock.unixMs() };
+    expect(status.isUnprotected).toBe(true);
+    await pass(1, 5000);
+    expect(site.files).toEqual([scheduled, backupName(site.clock.unixMs())]);
+  }
+});

@@ -22,8 +22,13 @@ const CALLER = "backups/backups.ts";
 const CHECKS_PER_INTERVAL = 10;
 const CHECK_MS_MIN = 500;
 const CHECK_MS_MAX = 10_000;
-/** Backups that start a new chain are this share of the interval apart, or they would displace others. */
+/**
+ * Backups that start a new chain are this share of the interval apart, since a slow volume can cause one
+ * gap after another. The backup of a Raft snapshot does not wait.
+ */
 const NEW_CHAIN_PAUSE_SHARE = 0.1;
+/** For this long, a gap is checked again: in a shared directory, another member may still fill it. */
+const NEW_GAP_MS = 120_000;
 
 export interface BackupsOptions {
   readonly intervalMs: number;
@@ -67,6 +72,8 @@ export class Backups {
   #newChainAtMs = 0;
   /** The time of the cluster's latest backup when `isAmbiguous` was last called. */
   #ambiguityAtMs = 0;
+  /** The backup and the chain for which the gaps were last listed. */
+  #gapsListedFor = "";
 
   constructor(options: BackupsOptions) {
     this.#options = options;
@@ -131,10 +138,20 @@ export class Backups {
     if (status.isSaveFailing ? mayRetry : this.#isDue(peers)) await this.#save(peers.length === 0);
     // The store and the WAL also grow between backups.
     else if (mayRetry && this.#options.usesReserve()) await this.#makeSpace();
+    if (status.archive.chainStart > 0) await this.#listGaps();
     if (this.#ambiguityAtMs === status.latestMs) return;
     this.#ambiguityAtMs = status.latestMs;
     // A directory that cannot be listed is reported by the next attempt to save a backup.
     status.isAmbiguous.directory = await directory.isAmbiguous(clock.unixMs()).catch(() => false);
+  }
+
+  async #listGaps(): Promise<void> {
+    const { directory, status, clock } = this.#options;
+    const state = `${status.ownMs} ${status.archive.chainStart}`;
+    const isNew = status.gaps.some(({ unixMs }) => Math.abs(clock.unixMs() - unixMs) < NEW_GAP_MS);
+    if (state === this.#gapsListedFor && !isNew) return;
+    this.#gapsListedFor = state;
+    status.gaps = await directory.gaps().catch(() => status.gaps);
   }
 
   /** False without a quorum, and if the timeline has to change first. */
@@ -176,7 +193,7 @@ export class Backups {
       awaitsBackup ||
       this.#isOvertaken ||
       this.#lacksEncrypted;
-    return isNeeded && clock.monotonicMs() >= this.#newChainAtMs;
+    return status.lacksSnapshot || (isNeeded && clock.monotonicMs() >= this.#newChainAtMs);
   }
 
   /**

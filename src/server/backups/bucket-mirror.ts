@@ -219,6 +219,7 @@ export class BucketMirror {
       ...stored,
       local: local.filter((each) => this.#isToUpload(own, each, each.name)),
       keep: config.keep,
+      intervalMs: config.intervalMs,
     });
     const name = originRecordName(own.timeline);
     const origin = {

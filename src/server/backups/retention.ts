@@ -46,7 +46,7 @@ export class Retention {
       config.command !== "" && mayUpload(config, name);
     const errors: string[] = [];
     const failed = (error: unknown): void => void errors.push(errorText(error));
-    for (const backup of expiredBackups(this.#backups(), config.keep, isForCommand))
+    for (const backup of expiredBackups(this.#backups(), config, isForCommand))
       await this.#removeBackup(backup).catch(failed);
     try {
       const pending = new Set(disk.list(pendingDirectory(config.directory)).filter(isForCommand));

@@ -31,4 +31,5 @@ export { Scrubber } from "./scrubber.ts";
 export { SpaceWatch } from "./space-watch.ts";
 export { StorageVersionMonitor } from "./storage-version.ts";
 export { StoreRepair } from "./store-repair.ts";
+export { UpToDateCheck } from "./up-to-date-check.ts";
 export { scrubWalPeriodically } from "./wal-scrub.ts";

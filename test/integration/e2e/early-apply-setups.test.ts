@@ -114,23 +114,31 @@ test("a stalled member gives its peers no evidence that it could be promoted", a
   expect(await hasCaughtUp()).toBe(true);
 });
 
-test("a snapshot has the last commit during a stall, and the archive has all writes after it", async () => {
+test("a stalled member gives an old snapshot only as the last survivor, and archives all writes afterwards", async () => {
   const directory = tempDir();
   const flags = [`--backup-dir=${directory}`, "--archive", "--archive-interval=1s"];
-  const { server, calls, stall, recover, puts } = await earlyApplyCluster(1, {
+  const { cluster, server, calls, stall, recover, puts } = await earlyApplyCluster(1, {
     argsOf: (at) => (at === 0 ? flags : []),
   });
   const archived = () => listArchive(new NodeDisk(), join(directory, "archive")).at(-1)?.revision;
-  const saved = async (): Promise<string> => {
+  const saved = async (endpoints = server.url): Promise<string> => {
     const file = join(tempDir(), "db");
-    await runOwn(ctlProgram, ["snapshot", "save", file, `--endpoints=${server.url}`]);
-    return (await restored(file)).values("k");
+    const { code, stderr } = await runOwn(ctlProgram, [
+      "snapshot",
+      "save",
+      file,
+      `--endpoints=${endpoints}`,
+    ]);
+    return code !== 0 ? stderr : (await restored(file)).values("k");
   };
   await calls.put("k", "before");
   expect(await saved()).toBe("k=before");
   await expect.poll(archived).toBe(2);
   await stall();
   await puts(20);
+  expect(await saved()).toContain("this member's WAL is stalled");
+  expect(await saved(cluster.endpoints.join())).toBe("k=20");
+  for (const at of [1, 2]) await cluster.kill(at);
   expect(await saved()).toBe("k=before");
   await server.logged("the snapshot has the store's last commit, because the WAL is stalled");
   expect(archived()).toBe(2);

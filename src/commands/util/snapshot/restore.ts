@@ -7,6 +7,7 @@ import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/ex
 import type { FlagValues } from "../../../cli/flags/flag.ts";
 import { boolFlag, textFlag, uintFlag } from "../../../cli/flags/flag.ts";
 import { backupTimeFlag } from "../../../cli/flags/key-flags.ts";
+import { agoMs } from "../../../cli/flags/point-in-time.ts";
 import { identityFlag, recoveryTarget, timelineFlags } from "../../../cli/flags/recovery-flags.ts";
 import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
@@ -16,7 +17,7 @@ import { offline, offlineNow } from "../../../cli/util/database.ts";
 import { longWork } from "../../../cli/util/long-work.ts";
 import { bumpFor, replayedLines, sourceLines } from "../../../cli/util/restore-source.ts";
 import { readIdentities } from "../../../offline/archive/identities.ts";
-import type { Target } from "../../../offline/archive/target.ts";
+import { type Target, targetText } from "../../../offline/archive/target.ts";
 import type { RestoreNote } from "../../../offline/build/restore-build.ts";
 import {
   checkTargets,
@@ -129,6 +130,7 @@ async function run(call: Call): Promise<number> {
     for (const line of lines) terminal[isHelped ? "out" : "error"](`${line}\n`);
   };
   if (call.program.isExact !== true) print(sourceLines(request, backup));
+  if (backup !== undefined && members.length > 1) print(durationWarnings(values, backup.point));
   if (!isHelped) logToConsole(terminal, `${CALLER}:306`, "restoring snapshot", fields);
   let revision = 0;
   const note = (about: RestoreNote): void => {
@@ -143,6 +145,17 @@ async function run(call: Call): Promise<number> {
   if (isHelped) terminal.out(resultOf(request, revision, members.length));
   else logToConsole(terminal, `${CALLER}:334`, "restored snapshot", fields);
   return ExitCode.success;
+}
+
+/** Members that are restored to different states reject each other. */
+function durationWarnings(values: FlagValues, point: Target): string[] {
+  return ["to", "at"]
+    .filter((flag) => agoMs(values.ownText(flag)) !== undefined)
+    .map(
+      (flag) =>
+        `Warning: --${flag} ${values.ownText(flag)} is another time in each run, and all members need ` +
+        `the same state; restore the other members with --${flag} ${targetText(point)}`,
+    );
 }
 
 /** What there is now, and how it is started. */

@@ -19,6 +19,16 @@ export function collectBackups({ metrics, config, clock, backupStatus }: MemberB
   metrics.collect("etcdx_archive_gaps_total", () => backupStatus.archive.gaps);
   metrics.collect("etcdx_archive_lag_seconds", () => {
     const nowMs = clock.unixMs();
-    return Math.max(nowMs - (backupStatus.archive.waitingSinceMs ?? nowMs), 0) / 1000;
+    const { archive, lacksSnapshot, snapshot } = backupStatus;
+    const sinceMs = Math.min(
+      archive.waitingSinceMs ?? nowMs,
+      lacksSnapshot ? snapshot.unixMs : nowMs,
+    );
+    return Math.max(nowMs - sinceMs, 0) / 1000;
+  });
+  metrics.collect("etcdx_archive_unprotected", () => Number(backupStatus.isUnprotected));
+  metrics.collectEach("etcdx_archive_gap_seconds", (emit) => {
+    for (const { firstRevision, lastRevision, unixMs } of backupStatus.gaps)
+      emit(unixMs / 1000, `${firstRevision}-${lastRevision}`);
   });
 }

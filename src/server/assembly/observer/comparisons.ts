@@ -13,6 +13,7 @@ import {
 } from "../../../core/observer/index.ts";
 import { fetchHash } from "../../peers/index.ts";
 import type { Assembly } from "../assembly.ts";
+import { readLinearizably } from "../backups.ts";
 import type { EvidenceFile } from "./evidence-file.ts";
 
 const CALLER = "observer/comparisons.ts";
@@ -25,10 +26,17 @@ export class Comparisons {
   readonly #pending: { readonly revision: number; readonly atMs: number }[] = [];
   #noticedRevision = 0;
   #scans = 0;
+  /** A compaction that was at a future revision for the observer, and is not examined yet. */
+  #failed: { readonly revision: number; readonly atMs: number } | undefined;
 
   constructor(assembly: Assembly, evidence: EvidenceFile) {
     this.#assembly = assembly;
     this.#evidence = evidence;
+  }
+
+  /** Either the client has named a wrong revision, or the observer has rejected a write that the voters applied. */
+  compactionFailed(revision: number): void {
+    this.#failed = { revision, atMs: this.#failed?.atMs ?? this.#assembly.clock.monotonicMs() };
   }
 
   /** Makes the comparisons that are due; one call at a time. */
@@ -36,6 +44,7 @@ export class Comparisons {
     const { engines, backend, clock } = this.#assembly;
     const { store } = engines;
     this.#notice();
+    await this.#compareRevisions();
     for (const { revision, atMs } of [...this.#pending]) {
       const own = store.compactionHashes().find(({ hashRevision }) => hashRevision === revision);
       const isNewest = revision === store.compactRevision;
@@ -47,6 +56,33 @@ export class Comparisons {
       this.#pending.shift();
       const voters = own ? await this.#askVoters(own, isNewest ? atMs : Infinity) : [];
       this.#record(revision, compareHashes(own?.hash, voters));
+    }
+  }
+
+  /** A linearizable read includes all that a voter had applied before, so it must reach that voter's revision. */
+  async #compareRevisions(): Promise<void> {
+    const { client, config, state, engines, backend, clock } = this.#assembly;
+    const delayMs = comparisonDelayMs(engines.store.keyCount, backend.dataBytes, this.#scans);
+    // An earlier compaction that is compared later would end the problem.
+    if (
+      !this.#failed ||
+      this.#pending.length > 0 ||
+      clock.monotonicMs() < this.#failed.atMs + delayMs
+    )
+      return;
+    const { revision } = this.#failed;
+    this.#failed = undefined;
+    const question = { ...state.identity, revision, timeoutMs: config.requestTimeoutMs };
+    for (const { peerUrls, isLearner } of state.membership.members()) {
+      const theirs = isLearner ? undefined : await fetchHash(client, peerUrls, question);
+      const own = theirs && (await readLinearizably(this.#assembly));
+      if (!theirs || !own) continue;
+      const { oddVoters } = this.#evidence.current;
+      const isBehind = own.revision < Math.max(theirs.currentRevision, revision);
+      return this.#record(engines.store.compactRevision, {
+        result: isBehind ? "different" : "not_made",
+        oddVoters,
+      });
     }
   }
 

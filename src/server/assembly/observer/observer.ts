@@ -47,6 +47,15 @@ export class Observer {
     this.#reachedMs = this.#currentMs;
     assembly.cleanup.add(() => this.#evidence.save());
     const comparisons = new Comparisons(assembly, this.#evidence);
+    assembly.applyListeners.push((request, result) => {
+      if (request.kind === "v2Keys") this.#discardedV2Write();
+      if (
+        request.kind === "compaction" &&
+        result.kind === "error" &&
+        result.error === "futureRevision"
+      )
+        comparisons.compactionFailed(request.compaction.revision);
+    });
     this.#repeat(() => this.#checkLog());
     this.#repeat(() => this.#read());
     this.#repeat(() => comparisons.check());
@@ -64,9 +73,19 @@ export class Observer {
     const equal = equalAfterGap(this.#evidence.current, this.#assembly.clock.unixMs());
     this.#evidence.save({
       equal,
+      equalRevision: undefined,
       copiedRevision: currentRevision,
       comparedRevision: compactRevision,
     });
+  }
+
+  #discardedV2Write(): void {
+    const { clock, logger } = this.#assembly;
+    const nowMs = clock.unixMs();
+    if (Math.abs(nowMs - (this.#evidence.current.v2WriteMs ?? 0)) < REPEAT_MS) return;
+    this.#evidence.save({ v2WriteMs: nowMs });
+    const fields = { "next-step": "move its client to API v3 before a restore or a migration" };
+    logger.log("warn", CALLER, "discarded a write of API v2; the backups lack it", fields);
   }
 
   #repeat(check: () => Promise<void>): void {
@@ -190,6 +209,11 @@ export class Observer {
       "etcdx_observer_equal_seconds",
       () => Math.max(now().equal.untilMs - now().equal.sinceMs, 0) / 1000,
     );
+    metrics.collect("etcdx_observer_last_equal_revision", () => now().equalRevision ?? 0);
+    metrics.collect("etcdx_observer_last_equal_seconds", () =>
+      now().equalRevision ? now().equal.untilMs / 1000 : 0,
+    );
+    metrics.collect("etcdx_observer_last_v2_write_seconds", () => (now().v2WriteMs ?? 0) / 1000);
     metrics.collectEach("etcdx_observer_comparisons_total", (emit) => {
       for (const [result, count] of Object.entries(now().comparisons)) emit(count, result);
     });

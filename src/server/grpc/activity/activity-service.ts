@@ -29,6 +29,8 @@ const ASKED_MAX = 1000;
 export interface ActivityOptions {
   readonly replica: Pick<ReplicaHandle, "store">;
   readonly slowRequests: Pick<SlowRequests, "recent">;
+  /** Whether the entries that the member applies now may be seconds old. */
+  readonly isBehind: () => boolean;
   readonly access: Pick<Access, "caller">;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -41,11 +43,11 @@ export class ActivityService {
   readonly #meter: LoadMeter;
   readonly #times: RevisionTimes;
 
-  constructor({ replica, slowRequests, access, clock, timers }: ActivityOptions) {
+  constructor({ replica, slowRequests, access, isBehind, clock, timers }: ActivityOptions) {
     this.#replica = replica;
     this.#slowRequests = slowRequests;
     this.#meter = new LoadMeter(access, clock, timers);
-    this.#times = new RevisionTimes(clock);
+    this.#times = new RevisionTimes(clock, isBehind);
   }
 
   methods(): UnaryMethods {
@@ -102,6 +104,7 @@ export class ActivityService {
     const response = TimesResponse.encode({
       timesMs: revisions.map((revision) => times.timeOf(revision)),
       revisions: timesMs.map((unixMs) => times.revisionAt(unixMs)),
+      latestRevisions: timesMs.map((unixMs) => times.latestRevisionAt(unixMs)),
       sinceMs: times.sinceMs,
     });
     call.respond(response);

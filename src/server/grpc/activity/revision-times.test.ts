@@ -61,3 +61,25 @@ test("a day of writes is kept; then the oldest make room, and it says so", () =>
   expect(times.timeOf(oldest + 1)).toBe(sinceMs);
   expect(times.timeOf(DAY_SECONDS + 1)).toBe(START + 1000 * (DAY_SECONDS + 1));
 });
+
+test("a time in an absence lies before the revisions that came while the member was behind", () => {
+  const clock = new SimClock();
+  let isBehind = false;
+  const times = new RevisionTimes(clock, () => isBehind);
+  const beganMs = clock.unixMs();
+  times.begin(1);
+  for (const revision of [2, 50, 90, 91]) {
+    clock.advance(10_000);
+    isBehind = revision % 10 === 0;
+    times.reached(revision);
+  }
+  const range = (ms: number) => [
+    times.revisionAt(beganMs + ms),
+    times.latestRevisionAt(beganMs + ms),
+  ];
+  expect([5000, 15_000, 35_000].map(range)).toEqual([
+    [1, 1],
+    [2, 90],
+    [90, 90],
+  ]);
+});

@@ -13,17 +13,21 @@ interface Second {
   readonly unixMs: number;
   /** The latest revision when it began. */
   readonly revision: number;
+  /** The last of its revisions that came while the member was behind; 0 for none. */
+  lateRevision: number;
 }
 
 /** When revisions reached this member, by the second; in memory only. */
 export class RevisionTimes {
   readonly #clock: Clock;
+  readonly #isBehind: () => boolean;
   /** Ascending by both. */
   readonly #seconds: Second[] = [];
   #sinceMs = Number.POSITIVE_INFINITY;
   #revision = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, isBehind: () => boolean = () => false) {
+    this.#isBehind = isBehind;
     this.#clock = clock;
   }
 
@@ -44,9 +48,11 @@ export class RevisionTimes {
     // The clock may have been set back.
     const unixMs = Math.max(secondOf(this.#clock.unixMs()), this.#seconds.at(-1)?.unixMs ?? 0);
     if (unixMs !== this.#seconds.at(-1)?.unixMs) {
-      this.#seconds.push({ unixMs, revision: this.#revision });
+      this.#seconds.push({ unixMs, revision: this.#revision, lateRevision: 0 });
       if (this.#seconds.length > SECONDS_MAX) this.#dropOldest();
     }
+    const second = this.#seconds.at(-1);
+    if (second !== undefined && this.#isBehind()) second.lateRevision = revision;
     this.#revision = revision;
   }
 
@@ -67,6 +73,17 @@ export class RevisionTimes {
     if (unixMs < this.#sinceMs) return 0;
     const next = this.#firstWhere((second) => second.unixMs >= secondOf(unixMs));
     return this.#seconds[next]?.revision ?? this.#revision;
+  }
+
+  /** Like `revisionAt`, with the revisions that followed while the member was catching up. */
+  latestRevisionAt(unixMs: number): number {
+    let latest = this.revisionAt(unixMs);
+    let at = this.#firstWhere((second) => second.unixMs >= secondOf(unixMs));
+    // An absence can begin within that second.
+    if (this.#seconds[at]?.unixMs === secondOf(unixMs) && !this.#seconds[at]?.lateRevision) at++;
+    for (let late = this.#seconds[at]; latest > 0 && late?.lateRevision; late = this.#seconds[++at])
+      latest = late.lateRevision;
+    return latest;
   }
 
   /** The index of the first second for which something holds that also holds for all later ones. */

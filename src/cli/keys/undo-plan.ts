@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { binaryString, bytesOf } from "../../base/binary-string.ts";
+import { equalBytes } from "../../base/bytes.ts";
+import { withinRateLimits } from "../../client/index.ts";
+import type { KeyChange } from "../../offline/archive/key-changes.ts";
+import { commandDeadline } from "../connect.ts";
+import { behind } from "../key-range.ts";
+import { leaseHex } from "../print/lease-hex.ts";
+import { clusterSource } from "./cluster-source.ts";
+import { eachPair } from "./key-source.ts";
+import { type HistoryQuery, type PrefixHistory, wantsAllKeys } from "./prefix-history.ts";
+import { hasExpired, isLockKey } from "./restore-key.ts";
+
+export const LOCK = "a lock or election";
+
+type Action = "restore" | "delete" | "keep" | "skip";
+
+export interface Step {
+  readonly name: string;
+  readonly before: KeyChange["before"];
+  /** The guard of the write; 0 for a key that does not exist. */
+  readonly modRevision: number;
+  /** Whether the key stays deleted, although `--deleted` would bring it back. */
+  readonly staysDeleted: boolean;
+  action: Action;
+  reason: string | undefined;
+}
+
+/** What to do with each key that differs from the target, in key order. */
+export async function plan(query: HistoryQuery, history: PrefixHistory): Promise<Step[]> {
+  const { call, client, range, options } = query;
+  const unseen = new Map(history.keys);
+  const steps: Step[] = [];
+  const expired = new Map([[0n, false]]);
+  const add = async (name: string, change: KeyChange, now?: KeyValue): Promise<void> => {
+    const lease = (now === undefined ? change.first : change.before)?.lease ?? 0n;
+    if (!expired.has(lease)) expired.set(lease, await hasExpired(client, lease, options()));
+    const isExpired = expired.get(lease) === true;
+    const dropsLease = isExpired && call.values.bool("drop-expired-leases");
+    const before = change.before && dropsLease ? { ...change.before, lease: 0n } : change.before;
+    const lacksLease = isExpired && !dropsLease;
+    const decision = query.isDeletedOnly
+      ? decideDeleted({ ...change, before }, now, history, lacksLease, wantsAllKeys(query))
+      : decide({ ...change, before }, now, history, lacksLease);
+    if (decision === undefined) return;
+    // Creating such a key blocks the lock, and deleting one gives it a second holder.
+    const lockLease = now === undefined ? lease : before === undefined ? now.lease : 0n;
+    const isLock = isLockKey(bytesOf(name), lockLease) && !call.values.bool("include-locks");
+    const staysDeleted = now === undefined && decision.action === "keep" && !lacksLease && !isLock;
+    const step = { name, before, modRevision: now?.modRevision ?? 0, staysDeleted, ...decision };
+    if (isWrite(step) && isLock) steps.push({ ...step, action: "skip", reason: LOCK });
+    else steps.push(step);
+  };
+  const patienceMs = commandDeadline(call.values) - Date.now();
+  const source = await clusterSource({ client, range, revision: 0, patienceMs });
+  let rest = range;
+  // The client does not repeat streams by itself.
+  await withinRateLimits({}, async () => {
+    for await (const now of eachPair(source, rest)) {
+      rest = { ...range, key: behind(now.key) };
+      const name = binaryString(now.key);
+      const change = unseen.get(name);
+      unseen.delete(name);
+      if (change !== undefined) await add(name, change, now);
+      else if (now.modRevision > history.targetRevision)
+        await add(name, { existed: false, before: undefined, revision: 0, isDeleted: false }, now);
+    }
+  });
+  for (const [name, change] of unseen) await add(name, change);
+  return steps.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Undefined for a key that already is as it was, such as after an interrupted run. */
+function decide(
+  { before, existed, revision, isDeleted }: KeyChange,
+  now: KeyValue | undefined,
+  { untilRevision }: PrefixHistory,
+  isLeaseExpired: boolean,
+): Pick<Step, "action" | "reason"> | undefined {
+  if (now === undefined && !existed) return undefined;
+  if (now && before && now.lease === before.lease && equalBytes(now.value, before.value))
+    return undefined;
+  if (now !== undefined && (now.modRevision !== revision || revision > untilRevision))
+    return { action: "keep", reason: `written at revision ${now.modRevision}` };
+  if (now === undefined && (!isDeleted || revision > untilRevision))
+    return { action: "keep", reason: `deleted ${isDeleted ? "at" : "after"} revision ${revision}` };
+  if (isLeaseExpired) return { action: "skip", reason: "its lease has expired" };
+  if (before === undefined) return { action: "delete", reason: undefined };
+  const reason = before.lease === 0n ? undefined : `with lease ${leaseHex(before.lease)}`;
+  return { action: "restore", reason };
+}
+
+/** Like `decide`, for `--deleted`. The reasons have the revisions from which a user chooses `--to`. */
+function decideDeleted(
+  change: KeyChange,
+  now: KeyValue | undefined,
+  history: PrefixHistory,
+  isLeaseExpired: boolean,
+  wantsAll: boolean,
+): ReturnType<typeof decide> {
+  const { existed, first, revision, isDeleted } = change;
+  const decision = decide(
+    { ...change, isDeleted: isDeleted || wantsAll },
+    now,
+    history,
+    isLeaseExpired,
+  );
+  if (now !== undefined) {
+    const isReplaced = decision && existed && now.createRevision > history.targetRevision;
+    const reason = `created again at revision ${now.createRevision}`;
+    return isReplaced ? { action: "keep", reason } : undefined;
+  }
+  if (decision?.action !== "restore") return decision;
+  const changed = first && first.revision < revision && `changed at revision ${first.revision}`;
+  const deleted = `deleted ${isDeleted ? "at" : "after"} revision ${revision}`;
+  return { ...decision, reason: [changed, deleted, decision.reason].filter(Boolean).join(", ") };
+}
+
+export function isWrite({ action }: Step): boolean {
+  return action === "restore" || action === "delete";
+}
