@@ -88,6 +88,20 @@ export class KubeApiserver {
     return this.#log;
   }
 
+  /** A configuration file for kubectl and the controllers. */
+  get kubeconfig(): string {
+    const cluster = {
+      server: `https://127.0.0.1:${this.#port}`,
+      "certificate-authority": this.#certificate,
+    };
+    return JSON.stringify({
+      clusters: [{ name: "test", cluster }],
+      users: [{ name: "test", user: { token: TOKEN } }],
+      contexts: [{ name: "test", context: { cluster: "test", user: "test" } }],
+      "current-context": "test",
+    });
+  }
+
   async #untilReady(): Promise<void> {
     for (const untilMs = Date.now() + READY_MS_MAX; ; await delay(PROBE_GAP_MS)) {
       try {
