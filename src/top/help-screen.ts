@@ -62,7 +62,7 @@ const SECTIONS: readonly (readonly [string, readonly string[]])[] = [
     "ALARM CORRUPT: the data of a member differs from the others",
     [
       "1. find the member:      etcdx ctl endpoint hashkv --cluster",
-      "2. stop it, delete its data directory, and replace it as above",
+      "2. stop it, move its data directory aside, and replace it as above",
       "3. disarm the alarm:     etcdx ctl alarm disarm",
     ],
   ],

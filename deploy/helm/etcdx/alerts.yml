@@ -183,6 +183,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write or upload its archive"
           runbook_url: docs/alerts.md#etcdarchivefailing
+      - alert: EtcdArchiveGap
+        expr: >-
+          etcdx_archive_unprotected == 1
+          or time() - max without (revisions) (etcdx_archive_gap_seconds) < 3600
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The archive of {{ $labels.instance }} has a new gap"
+          runbook_url: docs/alerts.md#etcdarchivegap
       # Any member's upload is enough.
       - alert: EtcdBucketBehind
         expr: >-

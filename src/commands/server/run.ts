@@ -244,7 +244,7 @@ async function waitForEnd(
     // An observer's data directory can hold its backups.
     if (isObserver) return ExitCode.ok;
     logger.log("warn", CALLER, "data-dir used by this member must be removed");
-    logger.log("info", CALLER, text, { "next-step": "delete its data directory" });
+    logger.log("info", CALLER, text, { "next-step": "move its data directory aside" });
     return ExitCode.ok;
   }
   if (typeof end !== "string") {

@@ -81,8 +81,10 @@ async function allFeatures(): Promise<(at: number) => string[]> {
 }
 
 test("each alert has an incident", () => {
-  // test/interop/observer/alerts.test.ts has those of an observer.
-  const names = rules.map(({ alert }) => alert).filter((name) => !name.startsWith("EtcdObserver"));
+  // test/interop/observer/alerts.test.ts has those of an observer, and a gap.
+  const names = rules
+    .map(({ alert }) => alert)
+    .filter((name) => !/^Etcd(Observer|ArchiveGap)/.test(name));
   expect(new Set(incidents.flatMap(({ alerts = [] }) => alerts))).toEqual(new Set(names));
 });
 

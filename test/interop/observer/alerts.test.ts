@@ -37,3 +37,20 @@ test.runIf(orLeftOut(hasPrometheus(), "prometheus is missing"))(
     expect(await observed.findings()).toContain("warning: observer is an observer that is behind");
   },
 );
+
+test.runIf(orLeftOut(hasPrometheus(), "prometheus is missing"))(
+  "an alert reports a gap that arose while the member was stopped",
+  async () => {
+    const args = ["--snapshot-count=10", "--snapshot-catchup-entries=10"];
+    const observed = await ObservedCluster.create([ETCD], { args });
+    await observed.start();
+    await observed.restorable();
+    await observed.stop();
+    for (let count = 0; count < 200; count++) await observed.put("k", "v");
+    await observed.start();
+    await observed.restorable();
+    const own = rules.filter(({ alert }) => alert === "EtcdArchiveGap");
+    const prometheus = await Prometheus.start(own, [observed.endpoint]);
+    await expect.poll(() => prometheus.fired(), POLL).toEqual(["EtcdArchiveGap"]);
+  },
+);

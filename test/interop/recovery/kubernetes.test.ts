@@ -47,8 +47,9 @@ kubectl delete namespace shop
 kubectl delete crd widgets.example.com
 kubectl -n good create secret generic later`;
 
+/** Without the one object that a controller creates again at once. */
 const LIST = `kubectl get --all-namespaces --no-headers ns,crd,widgets,cm,deploy,rs,pods,svc \\
-  -o custom-columns=:.kind,:.metadata.name,:.metadata.uid,:.metadata.deletionTimestamp`;
+  -o custom-columns=:.kind,:.metadata.name,:.metadata.uid,:.metadata.deletionTimestamp | grep -v kube-root-ca.crt`;
 
 function startControllers(kubeconfig: string): () => Promise<void> {
   const flags = [

@@ -65,6 +65,8 @@ test("each restore and export for etcd 3.5 can be upgraded to 3.6 and 3.7", {
   const saved = join(tempDir(), "saved.db");
   await runEtcdx(["ctl", "snapshot", "save", saved, `--endpoints=${migrated.endpoint}`]);
   await migrated.kill("SIGTERM");
+  const recovered = join(tempDir(), "recovered");
+  await util("recover", observed.dataDir, `--data-dir=${recovered}`);
 
   const backup = join(backups, readdirSync(backups).find((name) => name.endsWith(".db")) ?? "");
   const restore = (...source: readonly string[]) => [
