@@ -137,10 +137,12 @@ async function archivedHistory(query: HistoryQuery, archive: Archive, live: Live
   const { target, changes, lastRevision, problem } = await fromArchive(query, archive, oldest);
   const { warnings } = target;
   const history = { ...changes, targetRevision: target.revision, warnings };
-  if (problem === undefined || wantsAllKeys(query)) {
-    await addLiveChanges(query, history, Math.max(lastRevision, oldest));
+  if (problem === undefined) {
+    await addLiveChanges(query, history, lastRevision);
     return history;
   }
+  // It has every key of the target. The cluster's history would add keys that were created in the gap.
+  if (wantsAllKeys(query)) return history;
   const unknown = `the changes in revisions ${lastRevision + 1} to ${oldest} are unknown: ${problem}`;
   if (changes.untilRevision === 0 || changes.untilRevision > lastRevision)
     throw failure(
