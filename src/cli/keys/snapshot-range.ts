@@ -29,9 +29,11 @@ export function rangeOfSnapshot(path: string, init: Init<RangeRequest>): Promise
     const most = limit > 0 ? limit : kvs.length;
     const header = { clusterId: 0n, memberId: 0n, revision: source.revision, raftTerm: 0 };
     const shown = kvs.slice(0, most);
+    // Unless it sorts by value, a server takes the keys from its index, which has no leases.
+    const omitted = { value: EMPTY_BYTES, ...(sortTarget !== SortTarget.VALUE && { lease: 0n }) };
     return RangeResponse.create({
       header,
-      kvs: keysOnly ? shown.map((kv) => ({ ...kv, value: EMPTY_BYTES })) : shown,
+      kvs: keysOnly ? shown.map((kv) => ({ ...kv, ...omitted })) : shown,
       more: kvs.length > most,
       count,
     });
