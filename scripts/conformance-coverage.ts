@@ -15,11 +15,11 @@ const closeMark = "<!-- /conformance -->";
 const newDocument = `# Numbered behaviours
 
 Every behaviour below has a number, which also begins the name of its test. The tests run against
-our server and, unchanged, against genuine etcd 3.7.5: exact codes, exact texts.
+our server and, unchanged, against genuine etcd 3.7: exact codes, exact texts.
 
 \`\`\`
 npx vitest run test/integration/conformance/cases                             # our server
-CONFORMANCE_SUBJECT=etcd npx vitest run test/integration/conformance/cases    # genuine etcd 3.7.5
+CONFORMANCE_SUBJECT=etcd npx vitest run test/integration/conformance/cases    # genuine etcd 3.7
 \`\`\`
 
 ${openMark}

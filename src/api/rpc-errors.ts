@@ -11,8 +11,8 @@ export interface RpcError {
 }
 
 /**
- * Every error of the client API with the code and text of etcd 3.7.5. Two have the code Unknown
- * although their names suggest another one: 3.7.5 sends them so, and clients match texts.
+ * Every error of the client API with the code and text of etcd 3.7. Two have the code Unknown
+ * although their names suggest another one: 3.7 sends them so, and clients match texts.
  */
 export const rpcErrors = {
   emptyKey: { code: GrpcCode.invalidArgument, message: "etcdserver: key is not provided" },

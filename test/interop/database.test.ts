@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Database files in both directions: genuine etcd 3.7.5 reads, restores, serves, changes, compacts
+// Database files in both directions: genuine etcd 3.7 reads, restores, serves, changes, compacts
 // and defragments ours; then we read the result, with the same answers.
 
 import { copyFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";

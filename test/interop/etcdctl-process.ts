@@ -29,7 +29,7 @@ function isExecutable(path: string): boolean {
   }
 }
 
-/** etcdctl 3.7.5, if it is built, and the distribution's, if it is installed. */
+/** etcdctl 3.7, if it is built, and the distribution's, if it is installed. */
 export function foreignEtcdctls(): EtcdctlProgram[] {
   const built = join(import.meta.dirname, "bin/etcdctl");
   const folders = (process.env["PATH"] ?? "").split(delimiter);
@@ -38,8 +38,7 @@ export function foreignEtcdctls(): EtcdctlProgram[] {
     .map((folder) => join(folder, "etcdctl"))
     .find(isExecutable);
   const programs: EtcdctlProgram[] = [];
-  if (isExecutable(built))
-    programs.push({ name: "etcdctl 3.7.5", path: built, asksForAlarms: true });
+  if (isExecutable(built)) programs.push({ name: "etcdctl 3.7", path: built, asksForAlarms: true });
   if (installed !== undefined) {
     programs.push({ name: "the distribution's etcdctl", path: installed, asksForAlarms: false });
   }

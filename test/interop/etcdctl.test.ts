@@ -2,6 +2,7 @@
 // Foreign etcdctl programs against our server (CONFORMANCE_SUBJECT=etcd: against genuine etcd).
 
 import { describe, expect, test } from "vitest";
+import { ETCD_VERSION } from "../../src/api/versions.ts";
 import { sharedStore } from "../integration/conformance/subjects/store.ts";
 import { describeCases } from "../integration/conformance/subjects/subject.ts";
 import { sampleOf } from "../support/harness/thorough.ts";
@@ -142,7 +143,7 @@ describeCases("etcdctl of others", () => {
       const [status] = JSON.parse(run("endpoint status --write-out=json").stdout);
       expect(status).toMatchObject({
         Endpoint: store().server.endpoint,
-        Status: { version: "3.7.5", header: { revision: await store().revision() } },
+        Status: { version: ETCD_VERSION, header: { revision: await store().revision() } },
       });
       expect(status.Status.leader).toBe(status.Status.header.member_id);
       const [hash] = JSON.parse(run("endpoint hashkv --write-out=json").stdout);

@@ -7,12 +7,12 @@ import type { Outcome } from "./etcdctl-process.ts";
 
 const runMs = 60_000;
 
-/** Genuine etcdutl 3.7.5, if `npm run interop:build` has built it. */
+/** Genuine etcdutl 3.7, if `npm run interop:build` has built it. */
 export function genuineEtcdutl(): string | undefined {
   return genuineProgram("etcdutl");
 }
 
-/** A program of etcd 3.7.5 by its name, if it is built. */
+/** A program of etcd 3.7 by its name, if it is built. */
 export function genuineProgram(name: string): string | undefined {
   const path = join(import.meta.dirname, "bin", name);
   try {

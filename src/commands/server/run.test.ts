@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { ETCDX_VERSION } from "../../api/versions.ts";
+import { ETCD_VERSION, ETCDX_VERSION } from "../../api/versions.ts";
 import type { SignalTarget, StopSignal } from "../../platform/signals.ts";
 import { type RunServerDependencies, runServer, type ServerIo, type StartServer } from "./run.ts";
 
@@ -90,7 +90,7 @@ test("a person at a terminal gets the address and a command, and warnings about 
   expect(lines.join()).not.toContain("nobody has asked");
   expect(lines).toEqual([
     "Warning: slow (disk: sda\\x1b[2J)",
-    `etcdx ${ETCDX_VERSION}, compatible with etcd 3.7.5`,
+    `etcdx ${ETCDX_VERSION}, compatible with etcd ${ETCD_VERSION}`,
     expect.stringMatching(/^data in \/.*default\.etcd$/),
     expect.stringMatching(/^ready in \d+\.\d s on http:\/\/localhost:2379$/),
     "",
@@ -233,11 +233,13 @@ test("--version goes to standard output and starts nothing", async () => {
   const { io, written } = capture({}, "etcd");
   expect(await runServer(["--version"], io, parts(neverStarted))).toBe(0);
   expect(written.stdout).toMatch(
-    /^etcd Version: 3\.7\.5\nGit SHA: .+\nGo Version: .+\nGo OS\/Arch: /,
+    new RegExp(`^etcd Version: ${ETCD_VERSION}\nGit SHA: .+\nGo Version: .+\nGo OS/Arch: `),
   );
   const own = capture({}, "etcdx");
   await runServer(["--version"], own.io, parts(neverStarted));
-  expect(own.written.stdout).toMatch(/^etcdx Version: .+\nCompatible with etcd: 3\.7\.5\n/);
+  expect(own.written.stdout).toMatch(
+    new RegExp(`^etcdx Version: .+\nCompatible with etcd: ${ETCD_VERSION}\n`),
+  );
 });
 
 test.each([

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * The gRPC services: they validate requests, pass writes to the replica, read the store, and return
- * responses and errors like etcd 3.7.5.
+ * responses and errors like etcd 3.7.
  *
  * Invariants:
  * - Every call passes the `Gate` first, which denies what `auth-requirement.ts` does not allow.

@@ -5,7 +5,7 @@ import { engineMetrics } from "./metric-table-engine.ts";
 import { runtimeMetrics } from "./metric-table-runtime.ts";
 import { serverMetrics } from "./metric-table-server.ts";
 
-/** All metrics that this server may expose, under the names of etcd 3.7.5, or `etcdx_`. */
+/** All metrics that this server may expose, under the names of etcd 3.7, or `etcdx_`. */
 export const metricTable = { ...serverMetrics, ...engineMetrics, ...runtimeMetrics } as const;
 
 export type MetricTable = typeof metricTable;

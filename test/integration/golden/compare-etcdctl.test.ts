@@ -15,6 +15,7 @@ import { ServerProcess } from "../../support/harness/server-process.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
 import type { CompareCase } from "./compare-case.ts";
 import { compareCases } from "./compare-cases.ts";
+import { withoutCallerPositions } from "./go-callers.ts";
 import { type Outcome, type RunOptions, runOther, runOwn } from "./run-ctl.ts";
 
 /** Our program when it is called by the name of etcd's program. */
@@ -36,7 +37,7 @@ function mask(text: string, server: ServerProcess): string {
     ? text.replace(/ +/g, " ").replace(/(?:\xe2\x94\x80)+/g, "-")
     : text;
   return (
-    plain
+    withoutCallerPositions(plain)
       .replaceAll(server.endpoint, "<endpoint>")
       .replace(/"ts":"[^"]*"/g, '"ts":"<time>"')
       .replace(/etcd-endpoints:\/\/0x[0-9a-f]+/g, "etcd-endpoints://<address>")

@@ -24,6 +24,7 @@ import {
   MaintenanceService,
 } from "../../../src/api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../../src/api/rpc-errors.ts";
+import { ETCD_VERSION } from "../../../src/api/versions.ts";
 import { inCompatMode } from "../../../src/cli/own-program.ts";
 import { ctlProgram } from "../../../src/commands/ctl/index.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
@@ -43,7 +44,7 @@ describe("the name decides which program runs", () => {
     const outcome = await run(join(bin, "etcdctl"), "version");
     expect(outcome).toEqual({
       code: 0,
-      stdout: "etcdctl version: 3.7.5\nAPI version: 3.7\n",
+      stdout: `etcdctl version: ${ETCD_VERSION}\nAPI version: 3.7\n`,
       stderr: "",
     });
   });

@@ -21,6 +21,7 @@ import { genuineEtcdutl } from "../../interop/etcdutl-process.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
+import { withoutCallerPositions } from "./go-callers.ts";
 import { type Outcome, runOther, runOwn } from "./run-ctl.ts";
 
 const etcdutl = genuineEtcdutl();
@@ -117,7 +118,7 @@ async function run(
   const { code, stdout, stderr } = await start(
     line.split(" ").map((word) => word.replace("DIR", folder)),
   );
-  const strip = (text: string) => text.replaceAll(`${folder}/`, "");
+  const strip = (text: string) => withoutCallerPositions(text).replaceAll(`${folder}/`, "");
   return { code, stdout: strip(stdout), stderr: comparable(strip(stderr)) };
 }
 

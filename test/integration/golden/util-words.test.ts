@@ -11,10 +11,11 @@ import { utilProgram } from "../../../src/commands/util/index.ts";
 import { genuineEtcdutl } from "../../interop/etcdutl-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { sampleOf } from "../../support/harness/thorough.ts";
+import { withoutCallerPositions } from "./go-callers.ts";
 import { type Outcome, runOther, runOwn } from "./run-ctl.ts";
 
 const etcdutl = genuineEtcdutl();
-if (etcdutl === undefined) console.log("util: genuine etcdutl 3.7.5 is missing, left out");
+if (etcdutl === undefined) console.log("util: genuine etcdutl 3.7 is missing, left out");
 
 const fixture = join(import.meta.dirname, "../../support/fixtures/etcd-3.7.1");
 const old = join(import.meta.dirname, "../../support/fixtures/etcd-3.4.23/snapshot.db");
@@ -154,7 +155,7 @@ function makeFiles(hasMember: boolean): string {
 const STACK_LINE = /^(?:\t.*|(?:go\.|github\.com|main\.|runtime\.).*)$/;
 
 function comparable(text: string, folder: string): string {
-  return text
+  return withoutCallerPositions(text)
     .replaceAll(folder, "D")
     .split("\n")
     .filter((line) => !line.includes("\tbbolt\t") && !STACK_LINE.test(line))

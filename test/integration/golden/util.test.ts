@@ -11,10 +11,11 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { utilProgram } from "../../../src/commands/util/index.ts";
 import { genuineEtcdutl } from "../../interop/etcdutl-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
+import { withoutCallerPositions } from "./go-callers.ts";
 import { type Outcome, runOther, runOwn } from "./run-ctl.ts";
 
 const etcdutl = genuineEtcdutl();
-if (etcdutl === undefined) console.log("util: genuine etcdutl 3.7.5 is missing, left out");
+if (etcdutl === undefined) console.log("util: genuine etcdutl 3.7 is missing, left out");
 
 const fixture = (version: string): string =>
   join(import.meta.dirname, `../../support/fixtures/etcd-${version}/snapshot.db`);
@@ -41,7 +42,7 @@ async function run(
 ): Promise<Outcome> {
   const placed = words.map((word) => (word.endsWith(".db") ? join(folder, word) : word));
   const { code, stdout, stderr } = await start(placed);
-  const strip = (text: string) => text.replaceAll(`${folder}/`, "");
+  const strip = (text: string) => withoutCallerPositions(text).replaceAll(`${folder}/`, "");
   return { code, stdout: strip(stdout), stderr: strip(stderr) };
 }
 

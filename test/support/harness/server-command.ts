@@ -2,6 +2,7 @@
 
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
+import { ETCD_VERSION } from "../../../src/api/versions.ts";
 import { requireFreshBuild } from "./fresh-build.ts";
 
 /** The command that starts a server under test, without flags. */
@@ -44,10 +45,10 @@ export function calledEtcd({ name, words }: ServerCommand): ServerCommand {
   return { name, words: own.filter((word) => word !== "server") };
 }
 
-/** Genuine etcd 3.7.5, if `npm run interop:build` has built it. */
+/** Genuine etcd 3.7, if `npm run interop:build` has built it. */
 export function genuineCommand(): ServerCommand | undefined {
   const program = join(root, "test/interop/bin/etcd");
-  return isExecutable(program) ? { name: "etcd 3.7.5", words: [program] } : undefined;
+  return isExecutable(program) ? { name: `etcd ${ETCD_VERSION}`, words: [program] } : undefined;
 }
 
 /** Recent releases of genuine etcd 3.5 and 3.6, if `npm run interop:build -- --older` has built them. */

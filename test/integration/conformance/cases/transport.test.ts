@@ -13,6 +13,7 @@ import {
   RangeResponse,
   WatchService,
 } from "../../../../src/api/gen/etcdserverpb.ts";
+import { ETCD_VERSION } from "../../../../src/api/versions.ts";
 import { metricsText } from "../../../support/harness/metrics.ts";
 import { framed, rawBodyStatus } from "../subjects/raw-call.ts";
 import { type Refusal, refusal } from "../subjects/refusal.ts";
@@ -164,7 +165,7 @@ describeCases("seen on the running etcd: transport and versions", () => {
 
   test("O-versions-1 status names the server's and the storage's version", async () => {
     const answer = await store().client.unary(MaintenanceService.status, {});
-    expect([answer.version, answer.storageVersion]).toEqual(["3.7.5", "3.7.0"]);
+    expect([answer.version, answer.storageVersion]).toEqual([ETCD_VERSION, "3.7.0"]);
     expect(answer.leader).toBe(answer.header?.memberId);
     expect(answer.errors).toEqual([]);
   });

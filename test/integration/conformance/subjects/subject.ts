@@ -10,7 +10,7 @@ import {
 
 /**
  * `etcdx`, with etcd's defaults, unless CONFORMANCE_SUBJECT names another server: `etcd` for genuine
- * etcd 3.7.5.
+ * etcd 3.7.
  */
 function chosenSubject(): ServerCommand | undefined {
   const wanted = process.env["CONFORMANCE_SUBJECT"];
