@@ -2,7 +2,7 @@
 //
 // The archive of committed entries: the format of its segments, which of them continue a backup,
 // which are no longer needed, and which timeline a restore means. Also who saves a backup, and which
-// backups are deleted. ADR 28, 39, 48 and 55 have the invariants.
+// backups are deleted. ADR 39, 48 and 79 have the invariants.
 //
 // Not here: the names of the files (`member`), writing them (`server/backups`), and replaying them
 // (`offline/archive`).

@@ -13,7 +13,7 @@
 //
 // For example, a trial is restored at 10:00, and production saves a backup at 11:00. If the trial stops,
 // production replaces it three intervals later. If production stops, both remain, however long the trial
-// runs. ADR 55 has the reasons and the limits.
+// runs. ADR 48 has the reasons and the limits.
 
 import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
 import { EMPTY_GENERATION, generationOf, isForkOf, type TimelineId } from "./timeline-id.ts";

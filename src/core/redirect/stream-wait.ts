@@ -9,9 +9,15 @@ import {
 } from "./limits.ts";
 
 /**
- * A rejection makes a round robin skip this member, so under an even load it always rests just before
- * it, and a stream that has ended would come here again. Rejections wait until the stream is open.
- * If it comes here all the same, a few do not wait, so that the round robin is elsewhere the next time.
+ * Keeps a stream that this member has ended from coming back to it.
+ *
+ * The Go client sends each call to its next endpoint in turn: A, B, C, A, and so on. Suppose that C
+ * rejects calls. The client repeats a rejected call at A immediately, so its calls end at A or B, and
+ * under an even load the next turn can always be C's. A reopened stream would then go to C again.
+ *
+ * So after it has ended a stream, C delays its rejections, which leaves the turn with another endpoint
+ * while the client reopens the stream. If the stream still comes back, a few rejections are not
+ * delayed, so that the turn is elsewhere at the next attempt.
  */
 export class StreamWait {
   #ended = 0;

@@ -16,7 +16,7 @@
 // and segments 200 down to 101 follow.
 //
 // Every listing is also a check for files of another log (`BucketContents`). If there is one, nothing
-// is deleted, and the member moves to a new timeline. ADR 49 and 55 have the invariants.
+// is deleted, and the member moves to a new timeline. ADR 48 and 49 have the invariants.
 
 import { basename, dirname, join } from "node:path";
 import { joinBucketUrl } from "../../base/bucket-url.ts";

@@ -9,7 +9,7 @@
  * `Retention`). The main thread (`Backups`, `Archive`) calls it through `BackupVolume`. Only the bucket
  * process accesses the bucket (`BucketMirror`).
  *
- * Invariants: ADR 28, 39, 42, 48, 49, 55 and 56. Not here: the order and the retention rules (`core/recovery`), the
+ * Invariants: ADR 39, 42, 48, 49, 56 and 79. Not here: the order and the retention rules (`core/archive`), the
  * names and records of the files (`member`).
  */
 export { Archive } from "./archive.ts";

@@ -12,7 +12,7 @@
 //
 // A member checks at its start, before it writes a file, and again before each deletion. The next ID
 // is a hash of the current one, so members of one cluster reach the same ID without an agreement; one
-// that has not seen the evidence adopts the highest ID of its peers. ADR 48 and 55 have the rules.
+// that has not seen the evidence adopts the highest ID of its peers. ADR 48 has the rules.
 
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";

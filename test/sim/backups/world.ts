@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The life cycle of backups: clusters that share one bucket go through a seeded sequence of events.
-// The invariants of ADR 55 and 56 are checked after each, against the logs that only the model knows.
+// The invariants of ADR 48 and 56 are checked after each, against the logs that only the model knows.
 
 import { basename } from "node:path";
 import { setImmediate } from "node:timers/promises";
