@@ -5,17 +5,20 @@ import {
   createServer,
   type ListenOptions as NodeListenOptions,
   type Server,
-  type Socket,
+  Socket,
 } from "node:net";
 import { errorText } from "../../base/error-text.ts";
 import { errorCode } from "../../base/system-error.ts";
 import { addressOfUrl } from "../../base/url-address.ts";
+import { acceptQueued } from "../../platform/accept-queue.ts";
 import { listenAddress } from "./listen-address.ts";
 
 /** TCP keepalive probes start after this much silence, as in etcd. */
 const TCP_KEEPALIVE_MS = 30_000;
 /** Connections that the kernel may queue until they are accepted. */
 const BACKLOG = 4096;
+/** Further connections stay queued until the next iteration, so that their handshakes delay no heartbeat. */
+const ACCEPTS_PER_ITERATION_MAX = 32;
 const PORT_MAX = 65_535;
 /** The port of a URL without one. */
 const HTTP_PORT = 80;
@@ -71,6 +74,8 @@ export class Listener {
     await new Promise<void>((resolve) => {
       this.#server.close(() => resolve());
     });
+    // Node waits only for the connections that it has accepted itself.
+    for (const socket of this.#sockets) await new Promise((closed) => socket.once("close", closed));
   }
 
   /** Accepts no more connections, and closes the open ones at once. */
@@ -89,6 +94,11 @@ type Target =
 export async function listen(options: ListenOptions): Promise<Listener> {
   const target = targetOf(options.url);
   const sockets = new Set<Socket>();
+  const take = (socket: Socket): void => {
+    sockets.add(socket);
+    socket.on("close", () => sockets.delete(socket));
+    options.onSocket(socket);
+  };
   const server = createServer(
     {
       // HTTP/1.1 clients may close their sending side and still expect an answer.
@@ -98,9 +108,13 @@ export async function listen(options: ListenOptions): Promise<Listener> {
       keepAliveInitialDelay: TCP_KEEPALIVE_MS,
     },
     (socket) => {
-      sockets.add(socket);
-      socket.on("close", () => sockets.delete(socket));
-      options.onSocket(socket);
+      take(socket);
+      for (let count = 1; count < ACCEPTS_PER_ITERATION_MAX; count++) {
+        const fd = acceptQueued(server);
+        if (fd === undefined) break;
+        const queued = new Socket({ fd, allowHalfOpen: true, readable: true, writable: true });
+        take(queued.setNoDelay().setKeepAlive(true, TCP_KEEPALIVE_MS));
+      }
     },
   );
   if (target.kind === "unix") removeStaleSocket(target.path);

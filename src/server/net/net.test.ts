@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { execFileSync } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
 import { createServer, get } from "node:http";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
+import { foreignFunctions } from "../../platform/c-library.ts";
 import { ListenError, type Listener, listen, ProtocolMux } from "./index.ts";
 
 const closers: (() => unknown)[] = [];
@@ -41,6 +43,27 @@ describe("a listener", () => {
     client(listener.port);
     await accepted.promise;
     expect(listener.openSockets).toBe(1);
+  });
+
+  test("accepts many queued connections in one iteration, and waits for all at a stop", async ({
+    skip,
+  }) => {
+    skip(process.platform !== "linux" || !foreignFunctions(), "it needs Linux and Node 26");
+    const sockets: Socket[] = [];
+    const first = Promise.withResolvers<void>();
+    const listener = await open("http://127.0.0.1:0", (socket) => {
+      sockets.push(socket);
+      first.resolve();
+    });
+    // This thread is blocked while the other process connects.
+    const connects = `for n in {1..20}; do printf $n > /dev/tcp/127.0.0.1/${listener.port}; done`;
+    execFileSync("bash", ["-c", connects]);
+    await first.promise;
+    expect(sockets.map(({ remoteAddress }) => remoteAddress)).toEqual(Array(20).fill("127.0.0.1"));
+    const openAtStop = listener.stop().then(() => listener.openSockets);
+    for (const [at, socket] of sockets.entries())
+      expect(await everything(socket)).toBe(`${at + 1}`);
+    expect(await openAtStop).toBe(0);
   });
 
   test("closes its connections, or waits for them when it only stops", async () => {
