@@ -8,6 +8,7 @@
 export type ByteText = string;
 
 const ESCAPE = 0xdc00;
+const INVALID_BYTES = /([\udc80-\udcff]+)/gu;
 const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 export function decodeBytes(bytes: Uint8Array): ByteText {
@@ -20,14 +21,17 @@ export function decodeBytes(bytes: Uint8Array): ByteText {
 
 function decodeLoose(bytes: Uint8Array): ByteText {
   let text = "";
-  let position = 0;
-  while (position < bytes.length) {
+  let start = 0;
+  for (let position = 0; position < bytes.length; ) {
     const size = sequenceLength(bytes, position);
-    if (size === 0) text += String.fromCharCode(ESCAPE + (bytes[position] ?? 0));
-    else text += strictDecoder.decode(bytes.subarray(position, position + size));
+    if (size === 0) {
+      if (start < position) text += strictDecoder.decode(bytes.subarray(start, position));
+      text += String.fromCharCode(ESCAPE + (bytes[position] ?? 0));
+      start = position + 1;
+    }
     position += Math.max(size, 1);
   }
-  return text;
+  return text + strictDecoder.decode(bytes.subarray(start));
 }
 
 /** Length of the valid UTF-8 sequence at `position`, 0 if there is none. */
@@ -48,17 +52,15 @@ export function sequenceLength(bytes: Uint8Array, position: number): number {
 
 export function encodeText(text: ByteText): Uint8Array {
   if (text.isWellFormed()) return Buffer.from(text, "utf8");
-  const parts: Uint8Array[] = [];
-  let plain = "";
-  for (const character of text) {
-    const code = character.codePointAt(0) ?? 0;
-    if (code < 0xdc80 || code > 0xdcff) {
-      plain += character;
-      continue;
-    }
-    parts.push(Buffer.from(plain, "utf8"), Uint8Array.of(code - ESCAPE));
-    plain = "";
-  }
-  parts.push(Buffer.from(plain, "utf8"));
-  return Buffer.concat(parts);
+  // Latin-1 keeps the low byte of each code unit, which is the escaped byte.
+  const parts = text.split(INVALID_BYTES);
+  return Buffer.concat(parts.map((part, at) => Buffer.from(part, at % 2 ? "latin1" : "utf8")));
+}
+
+/** Writes each byte that is not UTF-8 in the form `\xe9`, for output that must be valid text. */
+export function escapeInvalidBytes(text: ByteText): string {
+  if (text.isWellFormed()) return text;
+  return text.replace(INVALID_BYTES, (run) =>
+    Buffer.from(run, "latin1").toString("hex").replace(/../g, "\\x$&"),
+  );
 }

@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { decodeBytes } from "./byte-text.ts";
 import { fromHalves } from "./halves.ts";
 
 /** Bytes that are not valid protobuf. */
 export class WireError extends Error {
   override readonly name = "WireError";
 
+  get isTooDeep(): boolean {
+    return this.message === TOO_DEEP;
+  }
+
   /** The error of Go's decoder for the same bytes; it does not distinguish invalid encodings. */
   get textOfGo(): string {
     if (this.message === INVALID_TEXT) return INVALID_TEXT;
-    if (this.message === TOO_DEEP) return `proto: ${TOO_DEEP}`;
+    if (this.isTooDeep) return `proto: ${TOO_DEEP}`;
     return "proto: cannot parse invalid wire-format data";
   }
 }
@@ -26,6 +31,9 @@ export const NESTED_MESSAGES_MAX = 1000;
 /** The value of four bytes of a varint: a small integer for the engine. */
 const SHORT_BITS = 28;
 
+/** The tag of the highest field number, which no message has, without a wire type. */
+const UNKNOWN_TAG = 0xffff_fff8;
+
 const textDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Reads protobuf wire format in place: byte fields share memory with the input. */
@@ -35,6 +43,7 @@ export class WireReader {
   readonly end: number;
   /** The nesting depth of the current message. */
   readonly #depth: number;
+  #isLenient = false;
   #low = 0;
   #high = 0;
 
@@ -45,6 +54,16 @@ export class WireReader {
     this.#depth = depth;
   }
 
+  /**
+   * A reader for log entries and stored rows. It accepts all that etcd 3.5 and 3.6 pass on from their
+   * clients: strings that are not UTF-8, which it returns as `ByteText`, and malformed unknown fields (ADR 81).
+   */
+  static lenient(buffer: Uint8Array): WireReader {
+    const reader = new WireReader(buffer);
+    reader.#isLenient = true;
+    return reader;
+  }
+
   /** Number and wire type of the next field. There are no field numbers beyond 32 bits. */
   tag(): number {
     const first = this.buffer[this.position];
@@ -53,8 +72,9 @@ export class WireReader {
       return first;
     }
     this.#varint();
-    if (this.#high !== 0) throw new WireError("invalid field number");
-    return this.#low;
+    if (this.#high === 0) return this.#low;
+    if (this.#isLenient) return UNKNOWN_TAG + (this.#low & 7);
+    throw new WireError("invalid field number");
   }
 
   /** A small varint; 64-bit varints are truncated to 32 bits. */
@@ -122,6 +142,7 @@ export class WireReader {
   string(): string {
     const value = this.bytes();
     if (value.length === 0) return "";
+    if (this.#isLenient) return decodeBytes(value);
     try {
       return textDecoder.decode(value);
     } catch (cause) {
@@ -154,6 +175,7 @@ export class WireReader {
   #within(depth: number): WireReader {
     const end = this.message();
     const reader = new WireReader(this.buffer, this.position, end, depth);
+    reader.#isLenient = this.#isLenient;
     this.position = end;
     return reader;
   }
@@ -172,7 +194,8 @@ export class WireReader {
         this.position = this.message();
         return;
       case 3:
-        this.#skipGroup(tag >>> 3, 0);
+        if (this.#isLenient) this.#skipAnyGroup();
+        else this.#skipGroup(tag >>> 3, 0);
         return;
       case 5:
         this.#advance(4);
@@ -192,6 +215,16 @@ export class WireReader {
       }
       if ((tag & 7) === 3) this.#skipGroup(tag >>> 3, depth + 1);
       else this.skip(tag);
+    }
+  }
+
+  /** Skips a group of any depth, whatever the field numbers in it are. */
+  #skipAnyGroup(): void {
+    for (let depth = 1; depth > 0; ) {
+      const wireType = this.tag() & 7;
+      if (wireType === 3) depth++;
+      else if (wireType === 4) depth--;
+      else this.skip(UNKNOWN_TAG + wireType);
     }
   }
 
@@ -230,7 +263,8 @@ export class WireReader {
       if (shift === SHORT_BITS) {
         low |= bits << 28;
         high = bits >>> 4;
-      } else if (shift === 63 && bits > 1) throw new WireError("variable length integer overflow");
+      } else if (shift === 63 && bits > 1 && !this.#isLenient)
+        throw new WireError("variable length integer overflow");
       else high |= bits << (shift - 32);
       if (byte < 0x80) {
         this.#low = low >>> 0;

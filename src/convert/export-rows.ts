@@ -5,7 +5,9 @@ import {
   ETCD_TABLES,
   type EtcdTable,
   etcdValueEnd,
+  isKeyedByName,
   type PinnedView,
+  rowsByName,
 } from "../core/backend/index.ts";
 import type { DatabaseWriter } from "../core/etcd-db/index.ts";
 
@@ -20,7 +22,7 @@ export type ExportEdits = ReadonlyMap<
 
 /**
  * Writes the rows of one committed state as the buckets of an etcd database. Edited tables are
- * small; `key` is not edited.
+ * small; `key`, users and roles are not edited.
  */
 export function exportRows(
   view: Pick<PinnedView, "scan">,
@@ -38,6 +40,10 @@ export function* exportSteps(
 ): Generator<void, void> {
   for (const table of ETCD_TABLES) {
     writer.openBucket(table);
+    if (isKeyedByName(table)) {
+      for (const { key, value } of rowsByName(view, table)) writer.put(key, value);
+      continue;
+    }
     const edited = edits.get(table);
     if (edited !== undefined) {
       putEdited(view, writer, table, edited);

@@ -9,6 +9,7 @@ import {
   indexRevisionRow,
   type LmdbLoad,
   type LmdbTree,
+  storeKey,
   TABLE_NUMBERS,
   TABLES,
   type Table,
@@ -54,7 +55,7 @@ export class ImportStore implements ImportTarget {
   }
 
   put(table: Table, key: Uint8Array, value: Uint8Array): void {
-    const at = this.beginPut(table, key, value.length);
+    const at = this.beginPut(table, storeKey(table, key), value.length);
     this.putBuffer.set(value, at);
     this.endPut(at + value.length);
   }

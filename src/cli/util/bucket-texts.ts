@@ -7,6 +7,7 @@ import { Lease } from "../../api/gen/leasepb.ts";
 import { KeyValue } from "../../api/gen/mvccpb.ts";
 import { AUTH_KEY_NAMES, META_KEY_NAMES } from "../../api/storage-schema.ts";
 import { goQuote, goQuoteBytes } from "../../base/go-quote.ts";
+import { WireReader } from "../../base/wire-reader.ts";
 
 type RowText = (key: Uint8Array, value: Uint8Array) => string;
 
@@ -93,13 +94,13 @@ function permission({ permType, key, rangeEnd }: Permission): string {
 }
 
 function roleRow(_: Uint8Array, value: Uint8Array): string {
-  const role = Role.decode(value);
+  const role = Role.read(WireReader.lenient(value));
   const permissions = role.keyPermission.map(permission).join(" ");
   return `role=${goQuoteBytes(role.name)}, keyPermission=[${permissions}]`;
 }
 
 function userRow(_: Uint8Array, value: Uint8Array): string {
-  const user = User.decode(value);
+  const user = User.read(WireReader.lenient(value));
   const roles = user.roles.map((role) => goQuote(role)).join(" ");
   const option = user.options?.noPassword === true ? "no_password:true" : "";
   return `user=${goQuoteBytes(user.name)}, roles=[${roles}], option=${option}`;

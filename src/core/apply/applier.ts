@@ -139,7 +139,7 @@ export class Applier {
       case "txn": {
         const { txn } = request;
         const copiesValues = putsOf(txn).some(({ ignoreValue }) => ignoreValue);
-        return !copiesValues && !deletesRange(txn.success) && !deletesRange(txn.failure);
+        return !copiesValues && !deletesRange(txn);
       }
       default:
         return true;

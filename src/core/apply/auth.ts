@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { encodeText } from "../../base/byte-text.ts";
 import { type AuthRefusal, type AuthStore, type Caller, isRange } from "../auth/index.ts";
+import { KEY_BYTES_MAX } from "../backend/index.ts";
 import type { AuthRequest, AuthRequestKind } from "./auth-request.ts";
+import type { Request } from "./request.ts";
 import { type AuthResult, type DoneResult, type ErrorResult, failed } from "./result.ts";
 
 /** Facts about the entry, besides its request. */
@@ -39,6 +42,12 @@ export function authRejection(
   if (FOR_ALL.has(request.kind)) return undefined;
   const perm = request.kind === "authRoleGrantPermission" ? request.message.perm : undefined;
   return auth.checkAdmin(caller) ?? (perm && !isRange(perm) ? "invalidAuthMgmt" : undefined);
+}
+
+/** Whether the request adds a user or role that etcdx up to 0.8.0 rejects after the commit (ADR 81). */
+export function addsLongName(request: Request): boolean {
+  if (request.kind !== "authUserAdd" && request.kind !== "authRoleAdd") return false;
+  return encodeText(request.message.name).length > KEY_BYTES_MAX;
 }
 
 /** Executes a request about users, roles or authentication itself. */

@@ -31,6 +31,7 @@ export type { StoredEvent } from "../mvcc/index.ts";
 export { Applier, type InProgress, type Progress } from "./applier.ts";
 export { heldBytesOf } from "./apply-context.ts";
 export type { AuthChange, AuthChanged, AuthChangeFacts } from "./auth.ts";
+export { addsLongName } from "./auth.ts";
 export { leastVersion } from "./least-version.ts";
 export { Permissions } from "./permission.ts";
 export { executeRange, isWhole as isWholeRange, projectionOf as keyProjection } from "./range.ts";
@@ -58,7 +59,7 @@ export type {
   TxnResult,
 } from "./result.ts";
 export { SlicedRange } from "./sliced-range.ts";
-export { type SpaceQuota, spaceCost } from "./space.ts";
+export { type SpaceQuota, spaceCost, writtenCost } from "./space.ts";
 export {
   executeReadTxn,
   isReadOnly,
@@ -68,4 +69,4 @@ export {
   readsManyKeys,
   takenOperations,
 } from "./txn.ts";
-export { deletesRange, putsOf } from "./txn-contents.ts";
+export { deletesRange, operationsIn, putsOf } from "./txn-contents.ts";

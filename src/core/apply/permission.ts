@@ -11,6 +11,7 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Access, AuthRefusal, AuthStore, Caller } from "../auth/index.ts";
 import type { MvccStore } from "../mvcc/index.ts";
 import type { Request } from "./request.ts";
+import { operationsIn } from "./txn-contents.ts";
 
 /**
  * The permissions that requests need. The only place that defines them, for reads and for entries.
@@ -50,18 +51,16 @@ export class Permissions {
   /**
    * Permissions are checked for the compares and for both branches at any depth, whichever runs.
    */
-  txn({ compare, success, failure }: TxnRequest, caller: Caller): AuthRefusal | undefined {
-    for (const each of compare) {
-      const refusal = this.range(each, caller);
-      if (refusal !== undefined) return refusal;
-    }
-    for (const operations of [success, failure]) {
-      for (const operation of operations) {
-        const refusal = this.#operation(operation, caller);
-        if (refusal !== undefined) return refusal;
-      }
-    }
-    return undefined;
+  txn(txn: TxnRequest, caller: Caller): AuthRefusal | undefined {
+    let refusal = this.#compares(txn, caller);
+    for (const operation of operationsIn(txn)) refusal ??= this.#operation(operation, caller);
+    return refusal;
+  }
+
+  #compares({ compare }: TxnRequest, caller: Caller): AuthRefusal | undefined {
+    let refusal: AuthRefusal | undefined;
+    for (const each of compare) refusal ??= this.range(each, caller);
+    return refusal;
   }
 
   /** A caller that attaches a key to a lease, or ends the lease, may delete all its keys. */
@@ -75,7 +74,7 @@ export class Permissions {
     if (requestRange !== undefined) return this.range(requestRange, caller);
     if (requestPut !== undefined) return this.#put(requestPut, caller);
     if (requestDeleteRange !== undefined) return this.#deleteRange(requestDeleteRange, caller);
-    return requestTxn === undefined ? undefined : this.txn(requestTxn, caller);
+    return requestTxn === undefined ? undefined : this.#compares(requestTxn, caller);
   }
 
   #put({ key, lease, prevKv }: PutRequest, caller: Caller): AuthRefusal | undefined {

@@ -19,11 +19,13 @@ import {
   DowngradeInfoSetRequest,
 } from "../../api/gen/membershippb.ts";
 import type { MessageCodec } from "../../api/message-codec.ts";
+import { encodeText } from "../../base/byte-text.ts";
 import { WireError, WireReader } from "../../base/wire-reader.ts";
 import type { WireWriter } from "../../base/wire-writer.ts";
 import { type Caller, NOBODY } from "../auth/index.ts";
 import type { MemberChange } from "../membership/index.ts";
 import { type AuthRequest, authCodecs, authFields, readAuthRequest } from "./auth-request.ts";
+import { readTxnOfAnyDepth } from "./deep-txn.ts";
 import { decodeV2Request } from "./v2-request.ts";
 
 /** The requests in normal entries that this member executes. */
@@ -138,7 +140,7 @@ function writeHeader(writer: WireWriter, { low, high }: IdHalves, caller: Caller
 function writeCaller(writer: WireWriter, { username, authRevision }: Caller): void {
   if (username !== "") {
     writer.uint32(USERNAME_TAG);
-    writer.string(username);
+    writer.bytes(encodeText(username));
   }
   if (authRevision > 0) {
     writer.uint32(AUTH_REVISION_TAG);
@@ -167,7 +169,7 @@ export function decodeRequest(data: Uint8Array): DecodedRequest {
 }
 
 function decodeInternal(data: Uint8Array): DecodedRequest {
-  const reader = new WireReader(data);
+  const reader = WireReader.lenient(data);
   let id = 0n;
   let caller = NOBODY;
   let request: Request | undefined;
@@ -183,7 +185,9 @@ function decodeInternal(data: Uint8Array): DecodedRequest {
       const header = readHeader(reader.nested());
       id = header.id || id;
       caller = header.caller;
-    } else request = readField(field, reader.wrapped());
+    } else if (field === fields.txn)
+      request = { kind: "txn", txn: readTxnOfAnyDepth(reader.wrapped()) };
+    else request = readField(field, reader.wrapped());
   }
   return { id, caller, request: request ?? { kind: "unsupported", field: 0 } };
 }
@@ -203,7 +207,7 @@ function readHeader(reader: WireReader): { readonly id: bigint; readonly caller:
   return { id, caller: { username, authRevision } };
 }
 
-/** Reads the message of one kind of request. Byte fields share memory with `message`. */
+/** Reads a client's message strictly, before it is proposed. Byte fields share memory with `message`. */
 export function readRequest(kind: RequestKind, message: Uint8Array): Request {
   return readField(fields[kind], new WireReader(message));
 }

@@ -2,6 +2,7 @@
 
 import type { PutRequest, RequestOp, TxnRequest } from "../../api/gen/etcdserverpb.ts";
 import type { Request } from "./request.ts";
+import { operationsIn } from "./txn-contents.ts";
 
 /** Estimated overhead of a put besides its key and value. */
 const PUT_OVERHEAD_BYTES = 256;
@@ -30,19 +31,26 @@ export function spaceCost(request: Request): number {
   }
 }
 
+/** What the counted writes may have added to the store, in bytes. A delete adds a tombstone. */
+export function writtenCost(counters: Record<"puts" | "deletes" | "putBytes", number>): number {
+  return PUT_OVERHEAD_BYTES * (counters.puts + counters.deletes) + counters.putBytes;
+}
+
 function putCost({ key, value }: PutRequest): number {
   return PUT_OVERHEAD_BYTES + key.length + value.length;
 }
 
-function txnCost({ success, failure }: TxnRequest): number {
-  return Math.max(branchCost(success), branchCost(failure));
-}
-
-function branchCost(operations: readonly RequestOp[]): number {
-  let cost = 0;
-  for (const { requestPut, requestTxn } of operations) {
-    if (requestPut !== undefined) cost += putCost(requestPut);
-    else if (requestTxn !== undefined) cost += txnCost(requestTxn);
+function txnCost(txn: TxnRequest): number {
+  let nested: Map<TxnRequest, number> | undefined;
+  const add = (sum: number, { requestPut, requestTxn }: RequestOp): number =>
+    sum + (requestPut ? putCost(requestPut) : ((requestTxn && nested?.get(requestTxn)) ?? 0));
+  const costOf = ({ success, failure }: TxnRequest): number =>
+    Math.max(success.reduce(add, 0), failure.reduce(add, 0));
+  // In reverse order, a transaction follows all that it contains.
+  for (const { requestTxn } of operationsIn(txn).toReversed()) {
+    if (requestTxn === undefined) continue;
+    nested ??= new Map();
+    nested.set(requestTxn, costOf(requestTxn));
   }
-  return cost;
+  return costOf(txn);
 }

@@ -1,18 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
+//
+// Nothing that reads a committed transaction may recurse: etcd can nest it deeper than the stack (ADR 81).
 
 import type { PutRequest, RequestOp, TxnRequest } from "../../api/gen/etcdserverpb.ts";
 
-/** The puts of both branches, nested ones included. */
-export function putsOf({ success, failure }: TxnRequest): PutRequest[] {
-  return [...success, ...failure].flatMap(
-    ({ requestPut, requestTxn }) => requestPut ?? (requestTxn ? putsOf(requestTxn) : []),
-  );
+type Branches = (txn: TxnRequest) => readonly RequestOp[];
+
+const bothBranches: Branches = ({ success, failure }) => success.concat(failure);
+
+/** The operations at any depth, in their order. A nested transaction precedes its own operations. */
+export function operationsIn(txn: TxnRequest, branches = bothBranches): readonly RequestOp[] {
+  const outermost = branches(txn);
+  if (outermost.every(({ requestTxn }) => requestTxn === undefined)) return outermost;
+  const found: RequestOp[] = [];
+  const pending = outermost.toReversed();
+  for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
+    found.push(next);
+    if (next.requestTxn === undefined) continue;
+    for (const inner of branches(next.requestTxn).toReversed()) pending.push(inner);
+  }
+  return found;
 }
 
-export function deletesRange(operations: readonly RequestOp[]): boolean {
-  return operations.some(({ requestDeleteRange, requestTxn }) =>
-    requestTxn === undefined
-      ? requestDeleteRange !== undefined && requestDeleteRange.rangeEnd.length > 0
-      : deletesRange(requestTxn.success) || deletesRange(requestTxn.failure),
-  );
+/** The puts of both branches, nested ones included. */
+export function putsOf(txn: TxnRequest): PutRequest[] {
+  return operationsIn(txn).flatMap(({ requestPut }) => requestPut ?? []);
+}
+
+/** Whether either branch, at any depth, deletes a range of keys. */
+export function deletesRange(txn: TxnRequest): boolean {
+  return operationsIn(txn).some(({ requestDeleteRange }) => requestDeleteRange?.rangeEnd.length);
 }

@@ -23,14 +23,19 @@ import {
   type TxnResult,
 } from "./result.ts";
 import { SlicedRange } from "./sliced-range.ts";
+import { operationsIn } from "./txn-contents.ts";
 import { checkPut, executeDeleteRange, executePut } from "./write.ts";
 
-/** The branch that a transaction takes, decided on the state before the whole request. */
+/** The branches that a transaction takes, decided on the state before the whole request. */
 interface TxnPlan {
-  readonly succeeded: boolean;
+  /** The outermost and the nested transactions whose compares hold. */
+  readonly succeeded: ReadonlySet<TxnRequest>;
+  /** The operations of the taken branches at any depth, in their order. */
   readonly operations: readonly RequestOp[];
-  /** Plans of the nested transactions, in order of their operations. */
-  readonly nested: readonly TxnPlan[];
+}
+
+function branchOf(txn: TxnRequest, succeeded: TxnPlan["succeeded"]): readonly RequestOp[] {
+  return succeeded.has(txn) ? txn.success : txn.failure;
 }
 
 /** The state that compares see. Without `keys`, single keys are read like ranges. */
@@ -40,9 +45,21 @@ interface Compared {
   readonly keysPerStep: number;
 }
 
-function* plan(state: Compared, txn: TxnRequest): Steps<TxnPlan | "compacted"> {
+function* plan(state: Compared, request: TxnRequest): Steps<TxnPlan | "compacted"> {
+  const succeeded = new Set<TxnRequest>();
+  const reached = [request];
+  for (const txn of reached) {
+    if (txn !== request) yield;
+    const holds = yield* comparesHold(state, txn);
+    if (holds === "compacted") return holds;
+    if (holds) succeeded.add(txn);
+    for (const { requestTxn } of branchOf(txn, succeeded)) if (requestTxn) reached.push(requestTxn);
+  }
+  return { succeeded, operations: operationsIn(request, (txn) => branchOf(txn, succeeded)) };
+}
+
+function* comparesHold(state: Compared, txn: TxnRequest): Steps<boolean | "compacted"> {
   const { ranges, keys, keysPerStep } = state;
-  let succeeded = true;
   let isFirst = true;
   for (const compare of txn.compare) {
     if (!isFirst) yield;
@@ -51,25 +68,15 @@ function* plan(state: Compared, txn: TxnRequest): Steps<TxnPlan | "compacted"> {
       keys !== undefined && compare.rangeEnd.length === 0
         ? keyCompareHolds(keys, compare)
         : yield* rangeCompareHolds(ranges, compare, keysPerStep);
-    if (holds === "compacted") return holds;
-    succeeded = holds;
-    if (!succeeded) break;
+    if (holds !== true) return holds;
   }
-  const operations = succeeded ? txn.success : txn.failure;
-  const nested: TxnPlan[] = [];
-  for (const { requestTxn } of operations) {
-    if (requestTxn === undefined) continue;
-    yield;
-    const inner = yield* plan(state, requestTxn);
-    if (inner === "compacted") return inner;
-    nested.push(inner);
-  }
-  return { succeeded, operations, nested };
+  return true;
 }
 
 /** The operations that the transaction would run on the current state, nested ones included. */
 export function* takenOperations(store: RangeStore, txn: TxnRequest): Steps<RequestOp[]> {
-  return operationsOf(yield* currentPlan(store, txn));
+  const { operations } = yield* currentPlan(store, txn);
+  return operations.filter(({ requestTxn }) => requestTxn === undefined);
 }
 
 /** The error that the transaction would get on the current state. */
@@ -87,18 +94,12 @@ function* currentPlan(store: RangeStore, txn: TxnRequest): Steps<TxnPlan> {
   return taken === "compacted" ? yield* currentPlan(store, txn) : taken;
 }
 
-function operationsOf({ operations, nested }: TxnPlan): RequestOp[] {
-  const own = operations.filter(({ requestTxn }) => requestTxn === undefined);
-  return [...own, ...nested.flatMap(operationsOf)];
-}
-
 /** Checks all operations of the taken branches, so that execution cannot fail. */
 function check(
   store: RangeStore,
   taken: TxnPlan,
   writes?: { readonly store: RangeSource; readonly leases: Lessor },
 ): ApplyError | undefined {
-  let next = 0;
   for (const operation of taken.operations) {
     let error: ApplyError | undefined;
     if (operation.requestRange !== undefined) {
@@ -106,8 +107,6 @@ function check(
     } else if (operation.requestPut !== undefined) {
       invariant(writes !== undefined, "a write in a transaction of reads");
       error = checkPut(writes.store, writes.leases, operation.requestPut);
-    } else if (operation.requestTxn !== undefined) {
-      error = check(store, planAt(taken, next++), writes);
     }
     if (error !== undefined) return error;
   }
@@ -124,23 +123,20 @@ function checkReadRevision(store: RangeStore, revision: number): ApplyError | un
   return revision < store.compactRevision ? "compacted" : undefined;
 }
 
-function planAt(parent: TxnPlan, index: number): TxnPlan {
-  const nested = parent.nested[index];
-  invariant(nested !== undefined, "a nested transaction without a plan");
-  return nested;
-}
-
 /** Runs the taken branches against one write transaction. */
 function* run(txn: WriteTxn, taken: TxnPlan, context: ApplyContext): Steps<OperationResult[]> {
-  const responses: OperationResult[] = [];
-  let next = 0;
+  const outermost: OperationResult[] = [];
+  // For each pending operation of a nested transaction, the list that gets its result.
+  const lists: OperationResult[][] = [];
   for (const { requestPut, requestDeleteRange, requestRange, requestTxn } of taken.operations) {
+    const responses = lists.pop() ?? outermost;
     if (responses.length > 0) yield;
     if (requestTxn !== undefined) {
-      const nested = planAt(taken, next++);
-      const inner = yield* run(txn, nested, context);
+      const inner: OperationResult[] = [];
+      for (const _ of branchOf(requestTxn, taken.succeeded)) lists.push(inner);
+      const succeeded = taken.succeeded.has(requestTxn);
       // Only the outermost header carries a revision; that of a nested one stays zero.
-      responses.push({ kind: "txn", revision: 0, succeeded: nested.succeeded, responses: inner });
+      responses.push({ kind: "txn", revision: 0, succeeded, responses: inner });
     } else if (requestPut !== undefined) responses.push(executePut(txn, requestPut, context));
     else if (requestDeleteRange !== undefined) {
       responses.push(yield* executeDeleteRange(txn, requestDeleteRange, context));
@@ -149,7 +145,7 @@ function* run(txn: WriteTxn, taken: TxnPlan, context: ApplyContext): Steps<Opera
       responses.push(yield* rangeInTxn(txn, requestRange, context));
     }
   }
-  return responses;
+  return outermost;
 }
 
 /** A range changes nothing and was checked, so it is skipped unless its pairs are wanted. */
@@ -204,7 +200,7 @@ export function* executeTxn(
   const responses = yield* run(txn, taken, context);
   const { revision } = txn;
   end(txn);
-  return { kind: "txn", revision, succeeded: taken.succeeded, responses };
+  return { kind: "txn", revision, succeeded: taken.succeeded.has(request), responses };
 }
 
 /** Executes a read-only transaction on the current store, without interruption. */
@@ -213,21 +209,16 @@ export function executeReadTxn(store: MvccStore, request: TxnRequest): TxnResult
   invariant(taken !== "compacted", "the current revision can be read");
   const error = check(store, taken);
   if (error !== undefined) return failed(error);
-  const revision = store.currentRevision;
-  return { kind: "txn", revision, succeeded: taken.succeeded, responses: read(store, taken) };
+  return read(store, request, taken, store.currentRevision);
 }
 
-function read(store: MvccStore, taken: TxnPlan): OperationResult[] {
-  let next = 0;
-  return taken.operations.map((operation) => {
-    if (operation.requestTxn !== undefined) {
-      const nested = planAt(taken, next++);
-      const { succeeded } = nested;
-      return { kind: "txn", revision: 0, succeeded, responses: read(store, nested) };
-    }
-    invariant(operation.requestRange !== undefined, "a write in a transaction of reads");
-    return rangeOf(store, operation.requestRange, store.currentRevision);
+function read(store: MvccStore, txn: TxnRequest, taken: TxnPlan, revision: number): TxnResult {
+  const responses = branchOf(txn, taken.succeeded).map(({ requestRange, requestTxn }) => {
+    if (requestTxn !== undefined) return read(store, requestTxn, taken, 0);
+    invariant(requestRange !== undefined, "a write in a transaction of reads");
+    return rangeOf(store, requestRange, store.currentRevision);
   });
+  return { kind: "txn", revision, succeeded: taken.succeeded.has(txn), responses };
 }
 
 /** A read-only transaction: the ranges of the taken branches, and the shape of the answer. */
@@ -247,18 +238,17 @@ export function* planReadTxn(
   const taken = yield* plan({ ranges: snapshot, keysPerStep: KEYS_PER_STEP }, request);
   if (taken === "compacted") return failed(taken);
   const error = check(snapshot, taken);
-  return error === undefined ? readPlan(taken, snapshot.currentRevision) : failed(error);
+  return error === undefined ? readPlan(request, taken, snapshot.currentRevision) : failed(error);
 }
 
-function readPlan(taken: TxnPlan, current: number): ReadTxnPlan {
-  let next = 0;
-  const operations = taken.operations.map((operation): RangeRequest | ReadTxnPlan => {
-    if (operation.requestTxn !== undefined) return readPlan(planAt(taken, next++), current);
+function readPlan(txn: TxnRequest, taken: TxnPlan, current: number): ReadTxnPlan {
+  const operations = branchOf(txn, taken.succeeded).map((operation): RangeRequest | ReadTxnPlan => {
+    if (operation.requestTxn !== undefined) return readPlan(operation.requestTxn, taken, current);
     const range = operation.requestRange;
     invariant(range !== undefined, "a write in a transaction of reads");
     return { ...range, revision: range.revision > 0 ? range.revision : current };
   });
-  return { succeeded: taken.succeeded, operations };
+  return { succeeded: taken.succeeded.has(txn), operations };
 }
 
 /** Whether any compare or branch, at any depth, reads more than single keys. */

@@ -27,7 +27,7 @@ const READS: ReadonlySet<string> = new Set(["GET", "QGET", "HEAD", "SYNC"]);
  * bytes that are no such request.
  */
 export function decodeV2Request(data: Uint8Array): { id: bigint; request: V2Request } {
-  const reader = new WireReader(data);
+  const reader = WireReader.lenient(data);
   let id = 0n;
   let method = "";
   let path = "";

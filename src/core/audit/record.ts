@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { decodeBytes } from "../../base/byte-text.ts";
+import { decodeBytes, escapeInvalidBytes } from "../../base/byte-text.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { behind, prefixEnd } from "../../base/prefix-end.ts";
 
@@ -71,7 +71,7 @@ export function escapeInvisible(json: string): string {
 export function textField(name: string, whole: string): string {
   const text = whole.length > TEXT_LENGTH_MAX ? `${whole.slice(0, TEXT_LENGTH_MAX)}...` : whole;
   if (PLAIN.test(text)) return `,"${name}":"${text}"`;
-  return `,"${name}":${escapeInvisible(JSON.stringify(text.toWellFormed()))}`;
+  return `,"${name}":${escapeInvisible(JSON.stringify(escapeInvalidBytes(text).toWellFormed()))}`;
 }
 
 /** The ID of a lease or a member, in hexadecimal as the commands print it. */

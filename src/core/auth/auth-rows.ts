@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { Role, User } from "../../api/gen/authpb.ts";
+import type { Init, MessageCodec } from "../../api/message-codec.ts";
 import { AUTH_KEYS } from "../../api/storage-schema.ts";
-import { type Backend, KEY_BYTES_MAX } from "../backend/index.ts";
+import { type ByteText, decodeBytes, encodeText } from "../../base/byte-text.ts";
+import { compareBytes, equalBytes } from "../../base/bytes.ts";
+import { WireReader } from "../../base/wire-reader.ts";
+import { WireWriter } from "../../base/wire-writer.ts";
+import { type Backend, storeKey } from "../backend/index.ts";
 
-const utf8 = new TextEncoder();
+/** The longest key of etcd's database. etcd exits when it applies a longer name. */
+const NAME_BYTES_MAX = 32_768;
 
 /** Users, roles and the auth settings as rows, byte for byte as in etcd. */
 export class AuthRows {
@@ -40,59 +46,59 @@ export class AuthRows {
   }
 }
 
-interface RowCodec<T> {
-  encode(row: T): Uint8Array;
-  decode(bytes: Uint8Array): T;
+/** Keeps the bytes of a user's roles whose names are not UTF-8. */
+class RowWriter extends WireWriter {
+  override string(value: ByteText): void {
+    this.bytes(encodeText(value));
+  }
 }
 
 /** The rows of a table whose keys are names. */
 export class NamedRows<T extends { readonly name: Uint8Array }> {
   readonly #backend: Backend;
   readonly #table: "authUsers" | "authRoles";
-  readonly #codec: RowCodec<T>;
+  readonly #codec: MessageCodec<T>;
 
-  constructor(backend: Backend, table: "authUsers" | "authRoles", codec: RowCodec<T>) {
+  constructor(backend: Backend, table: "authUsers" | "authRoles", codec: MessageCodec<T>) {
     this.#backend = backend;
     this.#table = table;
     this.#codec = codec;
   }
 
-  get(name: string): T | undefined {
-    const key = utf8.encode(name);
-    if (!isStorable(key)) return undefined;
-    const row = this.#backend.getCopy(this.#table, key);
-    return row === undefined ? undefined : this.#codec.decode(row);
+  get(name: ByteText): T | undefined {
+    const bytes = encodeText(name);
+    if (!isStorable(bytes)) return undefined;
+    const value = this.#backend.getCopy(this.#table, storeKey(this.#table, bytes));
+    const row = value && this.#codec.read(WireReader.lenient(value));
+    return row && equalBytes(row.name, bytes) ? row : undefined;
   }
 
   put(row: T): void {
-    this.#backend.put(this.#table, row.name, this.#codec.encode(row));
+    const writer = new RowWriter();
+    this.#codec.write(row as Init<T>, writer);
+    this.#backend.put(this.#table, storeKey(this.#table, row.name), writer.view());
   }
 
-  delete(name: string): void {
-    this.#backend.delete(this.#table, utf8.encode(name));
+  delete(name: ByteText): void {
+    this.#backend.delete(this.#table, storeKey(this.#table, encodeText(name)));
   }
 
   /** In byte order of their names. */
   all(): T[] {
     const rows: T[] = [];
-    this.#backend.forEach(this.#table, (_key, value) => rows.push(this.#codec.decode(value)));
-    return rows;
+    this.#backend.forEach(this.#table, (_key, value) =>
+      rows.push(this.#codec.read(WireReader.lenient(value))),
+    );
+    return rows.sort((one, other) => compareBytes(one.name, other.name));
   }
 
   /** In byte order. */
-  names(): string[] {
-    const names: string[] = [];
-    const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-    this.#backend.forEach(this.#table, (key) => names.push(decoder.decode(key)));
-    return names;
+  names(): ByteText[] {
+    return this.all().map(({ name }) => decodeBytes(name));
   }
 }
 
-/** Whether a row can have this key: the store has a limit, and etcd refuses empty ones too. */
+/** Whether etcd's database can have a row with this name. */
 export function isStorable(name: Uint8Array): boolean {
-  return name.length > 0 && name.length <= KEY_BYTES_MAX;
-}
-
-export function nameBytes(name: string): Uint8Array {
-  return utf8.encode(name);
+  return name.length > 0 && name.length <= NAME_BYTES_MAX;
 }

@@ -54,7 +54,7 @@ test("what is refused changes nothing, and no revision", () => {
   const { users, roles, revision } = auth;
   expect(users.add(user(""))).toBe("userEmpty");
   expect(users.add(user("ann"))).toBe("userAlreadyExist");
-  expect(users.add(user("x".repeat(2000)))).toBe("nameTooLong");
+  expect(users.add(user("x".repeat(32_769)))).toBe("nameTooLong");
   expect(users.add(user("bob", { hashedPassword: "not base64!" }))).toBe("noPasswordUser");
   expect(users.delete("bob")).toBe("userNotFound");
   expect(users.changePassword(user("bob"))).toBe("userNotFound");

@@ -5,8 +5,9 @@ import type {
   AuthRoleGrantPermissionRequest,
   AuthRoleRevokePermissionRequest,
 } from "../../api/gen/etcdserverpb.ts";
+import { encodeText } from "../../base/byte-text.ts";
 import { compareBytes, equalBytes } from "../../base/bytes.ts";
-import { isStorable, nameBytes } from "./auth-rows.ts";
+import { isStorable } from "./auth-rows.ts";
 import { type AuthState, ROOT_ROLE } from "./auth-state.ts";
 import { isOpenEnd } from "./key-rights.ts";
 import type { AuthRefusal } from "./refusal.ts";
@@ -41,7 +42,7 @@ export class Roles {
 
   add(role: string): AuthRefusal | undefined {
     if (role === "") return "roleEmpty";
-    const name = nameBytes(role);
+    const name = encodeText(role);
     if (!isStorable(name)) return "nameTooLong";
     if (this.get(role) !== undefined) return "roleAlreadyExist";
     this.#put({ name, keyPermission: [] });

@@ -5,9 +5,10 @@ import type {
   AuthUserAddRequest,
   AuthUserChangePasswordRequest,
 } from "../../api/gen/etcdserverpb.ts";
+import { encodeText } from "../../base/byte-text.ts";
 import { compareBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import { partitionPoint } from "../../base/partition-point.ts";
-import { isStorable, nameBytes } from "./auth-rows.ts";
+import { isStorable } from "./auth-rows.ts";
 import { type AuthState, ROOT_ROLE, ROOT_USER } from "./auth-state.ts";
 import type { AuthRefusal } from "./refusal.ts";
 
@@ -39,7 +40,7 @@ export class Users {
 
   add(request: AuthUserAddRequest): AuthRefusal | undefined {
     if (request.name === "") return "userEmpty";
-    const name = nameBytes(request.name);
+    const name = encodeText(request.name);
     if (!isStorable(name)) return "nameTooLong";
     if (this.get(request.name) !== undefined) return "userAlreadyExist";
     const options = request.options ?? { noPassword: false };
@@ -77,8 +78,8 @@ export class Users {
       return "roleNotFound";
     }
     if (user.roles.includes(role)) return undefined;
-    const bytes = nameBytes(role);
-    const at = partitionPoint(user.roles, (each) => compareBytes(nameBytes(each), bytes) < 0);
+    const bytes = encodeText(role);
+    const at = partitionPoint(user.roles, (each) => compareBytes(encodeText(each), bytes) < 0);
     this.#put({ ...user, roles: user.roles.toSpliced(at, 0, role) });
     return undefined;
   }

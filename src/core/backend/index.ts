@@ -61,6 +61,7 @@ export {
 } from "./file-bound.ts";
 export * from "./limits.ts";
 export * from "./lmdb/index.ts";
+export { isKeyedByName, rowsByName, storeKey } from "./long-names.ts";
 export { openMemoryBackend } from "./memory.ts";
 export { type MissingPages, PageMissing } from "./missing-page.ts";
 export * from "./pages/index.ts";

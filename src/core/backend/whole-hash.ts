@@ -3,6 +3,7 @@
 import { META_KEY_NAMES } from "../../api/storage-schema.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import type { PinnedView } from "./backend.ts";
+import { isKeyedByName, rowsByName } from "./long-names.ts";
 import { SliceTimer } from "./slice-timer.ts";
 import { ETCD_TABLES, type EtcdTable, etcdValueEnd } from "./tables.ts";
 
@@ -58,6 +59,11 @@ export class WholeHash {
 
   /** True at the table's end. */
   #scan(table: EtcdTable, rowsMax: number, bytesMax: number): boolean {
+    if (isKeyedByName(table)) {
+      for (const { key, value } of rowsByName(this.#view, table))
+        this.#hash = crc32c(value, crc32c(key, this.#hash));
+      return true;
+    }
     let rows = 0;
     let bytes = 0;
     let ended = true;

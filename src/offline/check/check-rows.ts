@@ -4,9 +4,10 @@ import { Role, User } from "../../api/gen/authpb.ts";
 import { AlarmMember } from "../../api/gen/etcdserverpb.ts";
 import { Lease } from "../../api/gen/leasepb.ts";
 import { AUTH_KEYS } from "../../api/storage-schema.ts";
-import { compareBytes } from "../../base/bytes.ts";
-import { WireError } from "../../base/wire-reader.ts";
-import type { EtcdTable } from "../../core/backend/index.ts";
+import { decodeBytes, escapeInvalidBytes } from "../../base/byte-text.ts";
+import { equalBytes } from "../../base/bytes.ts";
+import { WireError, WireReader } from "../../base/wire-reader.ts";
+import { type EtcdTable, storeKey } from "../../core/backend/index.ts";
 import { type Findings, REMEDY_RESTORE } from "../finding.ts";
 import type { StoreRows } from "./check-store.ts";
 
@@ -54,12 +55,13 @@ function checkLease(key: Uint8Array, value: Uint8Array, leases: Set<bigint>): st
   return lease.TTL > 0 ? undefined : `has an invalid time to live of ${lease.TTL}`;
 }
 
-const text = new TextDecoder();
+const nameText = (name: Uint8Array): string => escapeInvalidBytes(decodeBytes(name));
 
 function checkRole(key: Uint8Array, value: Uint8Array, roles: Set<string>): string | undefined {
-  roles.add(text.decode(key));
-  const { name } = Role.decode(value);
-  return compareBytes(name, key) === 0 ? undefined : `has the name of role ${text.decode(name)}`;
+  roles.add(nameText(key));
+  const { name } = Role.read(WireReader.lenient(value));
+  roles.add(nameText(name));
+  return isKeyOf("authRoles", key, name) ? undefined : `has the name of role ${nameText(name)}`;
 }
 
 function checkUser(
@@ -67,10 +69,14 @@ function checkUser(
   value: Uint8Array,
   users: Map<string, readonly string[]>,
 ): string | undefined {
-  const user = User.decode(value);
-  users.set(text.decode(key), user.roles);
-  const isSame = compareBytes(user.name, key) === 0;
-  return isSame ? undefined : `has the name of user ${text.decode(user.name)}`;
+  const { name, roles } = User.read(WireReader.lenient(value));
+  users.set(nameText(key), roles.map(escapeInvalidBytes));
+  return isKeyOf("authUsers", key, name) ? undefined : `has the name of user ${nameText(name)}`;
+}
+
+/** The key may be from etcd's database or from the store, which shortens a long name. */
+function isKeyOf(table: EtcdTable, key: Uint8Array, name: Uint8Array): boolean {
+  return equalBytes(storeKey(table, key), storeKey(table, name));
 }
 
 function checkAuth(

@@ -6,7 +6,7 @@ import type {
   PutRequest,
   TxnRequest,
 } from "../../api/gen/etcdserverpb.ts";
-import { decodeRequest } from "../../core/apply/index.ts";
+import { decodeRequest, operationsIn } from "../../core/apply/index.ts";
 import { type Entry, EntryType } from "../../core/raft/index.ts";
 
 /** What an entry may do to keys, in either branch of its transactions. */
@@ -26,11 +26,11 @@ export function changesIn({ type, data }: Entry): EntryChanges {
   return changes;
 }
 
-function addTxn({ compare, success, failure }: TxnRequest, changes: EntryChanges): void {
-  changes.compares.push(...compare);
-  for (const { requestPut, requestDeleteRange, requestTxn } of [...success, ...failure]) {
+function addTxn(txn: TxnRequest, changes: EntryChanges): void {
+  for (const compare of txn.compare) changes.compares.push(compare);
+  for (const { requestPut, requestDeleteRange, requestTxn } of operationsIn(txn)) {
     if (requestPut) changes.puts.push(requestPut);
     if (requestDeleteRange) changes.deletes.push(requestDeleteRange);
-    if (requestTxn) addTxn(requestTxn, changes);
+    for (const compare of requestTxn?.compare ?? []) changes.compares.push(compare);
   }
 }

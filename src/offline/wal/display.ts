@@ -3,6 +3,7 @@
 // Decoded messages as text and as JSON. Both omit unset fields; text truncates long values, JSON
 // has all bytes, in base64 like etcdctl.
 
+import { encodeText, escapeInvalidBytes } from "../../base/byte-text.ts";
 import { goQuoteBytes } from "../../base/go-quote.ts";
 
 /** A value for output; an object's fields in their order. */
@@ -85,6 +86,7 @@ function displayValue(value: unknown): DisplayValue | undefined {
 export function displayJson(value: DisplayValue): string {
   if (typeof value === "bigint") return String(value);
   if (value instanceof Uint8Array) return `"${Buffer.from(value).toString("base64")}"`;
+  if (typeof value === "string") return JSON.stringify(escapeInvalidBytes(value));
   if (typeof value !== "object") return JSON.stringify(value);
   if (isList(value)) return `[${value.map(displayJson).join(",")}]`;
   const fields = Object.entries(value);
@@ -119,5 +121,5 @@ function bytesText(bytes: Uint8Array): string {
 
 /** Names, the mask and JSON are not quoted; everything ambiguous is. */
 function bareOrQuoted(text: string): string {
-  return /^(?:[\w.*-]+|\{[!-~]*\})$/.test(text) ? text : bytesText(Buffer.from(text));
+  return /^(?:[\w.*-]+|\{[!-~]*\})$/.test(text) ? text : bytesText(encodeText(text));
 }

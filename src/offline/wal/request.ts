@@ -73,7 +73,11 @@ export function entryRequest({ type, data }: Pick<Entry, "type" | "data">): Entr
 export function requestProblem(entry: Pick<Entry, "type" | "data">): string | undefined {
   if (entry.type === EntryType.normal && entry.data.length > 0) {
     try {
-      const { ID: _id, header: _header, ...requests } = InternalRaftRequest.decode(entry.data);
+      const {
+        ID: _id,
+        header: _header,
+        ...requests
+      } = InternalRaftRequest.read(WireReader.lenient(entry.data));
       for (const request of Object.values(requests)) if (request !== undefined) return undefined;
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
@@ -87,11 +91,13 @@ export function requestProblem(entry: Pick<Entry, "type" | "data">): string | un
 function normalRequest(data: Uint8Array): EntryRequest {
   let message: InternalRaftRequest;
   try {
-    message = InternalRaftRequest.decode(data);
+    message = InternalRaftRequest.read(WireReader.lenient(data));
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
+    // Only transactions can be nested. A member applies them at any depth.
+    if (error.isTooDeep) return { kind: "txn", fields: { bytes: data.length }, spans: [] };
     // The path of a bare version 2 request never parses as the message of that field.
-    return v2Request(new WireReader(data));
+    return v2Request(WireReader.lenient(data));
   }
   const { ID, header, ...requests } = message;
   const id = header?.ID ?? ID;
@@ -111,7 +117,7 @@ function normalRequest(data: Uint8Array): EntryRequest {
  * A version 2 request in the field that 3.4 and 3.5 had for it, or a request of a later version.
  */
 function wrappedRequest(data: Uint8Array, about: Record<string, DisplayValue>): EntryRequest {
-  const reader = new WireReader(data);
+  const reader = WireReader.lenient(data);
   const unknown: number[] = [];
   while (reader.position < reader.end) {
     const tag = reader.uint32();

@@ -73,7 +73,7 @@ export class DeleteCheck {
     if (request.kind !== "deleteRange" && request.kind !== "txn") return false;
     if (this.#fitsEverything) return false;
     return request.kind === "txn"
-      ? deletesRange(request.txn.success) || deletesRange(request.txn.failure)
+      ? deletesRange(request.txn)
       : request.deleteRange.rangeEnd.length > 0;
   }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { escapeInvalidBytes } from "../../base/byte-text.ts";
 import type { LogFields, LogLevel } from "../../base/contracts/logger.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 
@@ -81,6 +82,7 @@ function encodeValue(
     case "number":
       return Number.isFinite(value) ? String(value) : `"${goInfinity(value)}"`;
     case "string":
+      return JSON.stringify(escapeInvalidBytes(value));
     case "boolean":
       return JSON.stringify(value);
     case "symbol":

@@ -101,10 +101,10 @@ function operandText(compare: Compare): string {
   return lease === undefined ? "" : `lease:${lease}`;
 }
 
-function operationText(operation: RequestOp): string {
+function operationText(operation: RequestOp, depth: number): string {
   const { requestRange, requestPut, requestDeleteRange, requestTxn } = operation;
   if (requestPut !== undefined) return `request_put:<${putText(requestPut)}>`;
-  if (requestTxn !== undefined) return `request_txn:<${txnText(requestTxn)}>`;
+  if (requestTxn !== undefined) return `request_txn:<${txnText(requestTxn, depth + 1)}>`;
   if (requestRange !== undefined) return `request_range:{${rangeText(requestRange)}}`;
   if (requestDeleteRange === undefined) return "";
   return `request_delete_range:{${deleteRangeText(requestDeleteRange)}}`;
@@ -118,10 +118,11 @@ function listText<T>(items: readonly T[], textOf: (item: T) => string): string {
   return items.length > ITEMS_MAX ? `${text} ...(${items.length} in all)` : text;
 }
 
-function txnText({ compare, success, failure }: TxnRequest): string {
+function txnText({ compare, success, failure }: TxnRequest, depth = 0): string {
+  if (depth > ITEMS_MAX) return "...";
   const compares = listText(compare, compareText);
-  const then = listText(success, operationText);
-  const otherwise = listText(failure, operationText);
+  const then = listText(success, (operation) => operationText(operation, depth));
+  const otherwise = listText(failure, (operation) => operationText(operation, depth));
   return `compare:<${compares}> success:<${then}> failure:<${otherwise}>`;
 }
 

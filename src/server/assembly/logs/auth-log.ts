@@ -5,7 +5,12 @@
 
 import { Permission_Type } from "../../../api/gen/authpb.ts";
 import type { LogFields, Logger } from "../../../base/contracts/logger.ts";
-import type { AuthChange, AuthChanged, AuthChangeFacts } from "../../../core/apply/index.ts";
+import {
+  type AuthChange,
+  type AuthChanged,
+  type AuthChangeFacts,
+  addsLongName,
+} from "../../../core/apply/index.ts";
 
 const CALLER = "assembly/logs/auth-log.ts";
 
@@ -13,6 +18,10 @@ export function authLog(logger: Logger): AuthChanged {
   return (change, facts) => {
     const [message, fields] = lineOf(change, facts);
     logger.log("info", CALLER, message, { ...fields, "requested-by": facts.by });
+    if (!addsLongName(change)) return;
+    logger.log("warn", CALLER, "added a user or role whose name is too long for etcdx 0.8.0", {
+      fix: "replace each member that ran etcdx 0.8.0 or earlier at this entry: its data can differ",
+    });
   };
 }
 

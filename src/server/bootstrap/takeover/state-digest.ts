@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { compareBytes } from "../../../base/bytes.ts";
 import type { Disk } from "../../../base/contracts/disk.ts";
 import { invariant } from "../../../base/invariant.ts";
-import { type Backend, etcdValue, readStore } from "../../../core/backend/index.ts";
+import { type Backend, etcdValue, readStore, storeKey } from "../../../core/backend/index.ts";
 import { BoltReader } from "../../../core/bolt/index.ts";
 import type { MvccStore } from "../../../core/mvcc/index.ts";
 import type { DataPaths } from "../data-dir.ts";
@@ -48,7 +48,7 @@ export function isCopyOf(disk: Disk, { goDatabase, storeFile }: DataPaths): bool
         isSame =
           cursor !== undefined &&
           hasRow &&
-          compareBytes(cursor.key, key) === 0 &&
+          compareBytes(storeKey(table, cursor.key), key) === 0 &&
           compareBytes(cursor.value, etcdValue(table, row)) === 0;
         if (isSame) hasRow = cursor?.next() ?? false;
         return isSame;
