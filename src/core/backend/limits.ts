@@ -117,7 +117,7 @@ export const COMPACTION_QUOTA_SHARES = { from: 0.5, to: 0.9 } as const;
 export const QUOTA_WAIT_MS_MAX = 5000;
 export const QUOTA_WAIT_WRITES_MAX = 10_000;
 export const QUOTA_WAIT_BYTES_MAX = 64 * MIB;
-/** At this multiple of its quota, a member raises NOSPACE although a compaction is in progress. */
+/** Uncompacted data of this multiple of the quota raises NOSPACE although a compaction is in progress. */
 export const QUOTA_EXCESS_MAX = 1.25;
 
 // Reads.

@@ -15,7 +15,7 @@ export const PENDING_APPENDS_MAX = 10_000;
 export const WAL_BACKLOG_LOG_SHARE = 1 / 4;
 /**
  * They may take at most this share of the quota. Compactions wait for the WAL, so the store only grows
- * meanwhile, and at `QUOTA_EXCESS_MAX` the member would raise NOSPACE for the whole cluster.
+ * meanwhile, and at the quota the writes of the member's clients would wait.
  */
 export const WAL_BACKLOG_QUOTA_SHARE = 1 / 8;
 /**

@@ -7,7 +7,7 @@ import { durationText } from "../../base/duration-text.ts";
 import { failpoint } from "../../base/failpoint.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { AlarmSet } from "../../core/alarm/index.ts";
-import { leastVersion } from "../../core/apply/index.ts";
+import { leastVersion, writtenCost } from "../../core/apply/index.ts";
 import {
   type Backend,
   BackgroundScheduler,
@@ -159,7 +159,14 @@ export class Member {
     const isCompacting = (): boolean => this.#compaction.isUnfinished;
     // An observer reports a shortage only in its own health.
     const alarm = replica.observer ? { isActive: false, raise: () => {} } : this.noSpace;
-    this.quotaGate = new QuotaGate({ quota, alarm, isCompacting, clock });
+    this.quotaGate = new QuotaGate({
+      quota,
+      alarm,
+      isCompacting,
+      whenCompacted: (done) => this.#compaction.whenDone(done),
+      writtenBytes: () => writtenCost(store.counters),
+      clock,
+    });
     this.#snapshots = new SnapshotWork(
       {
         backend,

@@ -7,7 +7,8 @@ import { QuotaGate } from "./quota-gate.ts";
 
 /** A store that is at its quota of 1,000 bytes. */
 function full(isCompacting: boolean) {
-  const state = { dataBytes: 1000, isCompacting, isActive: false, nowMs: 0 };
+  const state = { dataBytes: 1000, isCompacting, isActive: false, nowMs: 0, writtenBytes: 0 };
+  const compacted: (() => void)[] = [];
   const gate = new QuotaGate({
     quota: new BackendQuota(1000, state),
     alarm: {
@@ -20,11 +21,13 @@ function full(isCompacting: boolean) {
       },
     },
     isCompacting: () => state.isCompacting,
+    whenCompacted: (done) => compacted.push(done),
+    writtenBytes: () => state.writtenBytes,
     clock: { monotonicMs: () => state.nowMs },
   });
   const outcomes: string[] = [];
   const write = (cost: number): void => gate.wait(cost, (end) => outcomes.push(`${cost} ${end}`));
-  return { state, gate, outcomes, write };
+  return { state, gate, outcomes, write, compacted };
 }
 
 test("without a compaction, a write at the quota raises the alarm immediately", () => {
@@ -72,7 +75,7 @@ test.each([
   ["frees enough", { dataBytes: 900, isCompacting: false }, false],
   ["frees too little", { isCompacting: false }, true],
   ["continues", { dataBytes: 1249 }, false],
-  ["falls far behind", { dataBytes: 1250 }, true],
+  ["falls far behind", { dataBytes: 9000 }, false],
 ])("after an entry beyond the quota, a compaction that %s decides", (_name, change, isActive) => {
   const { state, gate } = full(true);
   gate.exceeded();
@@ -81,6 +84,21 @@ test.each([
   Object.assign(state, change);
   gate.check();
   expect(state.isActive).toBe(isActive);
+});
+
+test("while compactions never pause, only uncompacted data raises the alarm", () => {
+  const { state, gate, compacted } = full(true);
+  const compactWhileWriting = (dataBytes: number): void => {
+    gate.exceeded();
+    gate.exceeded();
+    expect(compacted).toHaveLength(1);
+    Object.assign(state, { dataBytes, writtenBytes: state.writtenBytes + 3000 });
+    compacted.pop()?.();
+  };
+  compactWhileWriting(4249);
+  expect(state.isActive).toBe(false);
+  compactWhileWriting(4250);
+  expect(state.isActive).toBe(true);
 });
 
 test("from an alarm for the disk until its disarm, writes are rejected before they are proposed", () => {

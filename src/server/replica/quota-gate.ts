@@ -2,7 +2,6 @@
 
 import type { Clock } from "../../base/contracts/clock.ts";
 import { Fifo } from "../../base/fifo.ts";
-import { shareOf } from "../../base/space.ts";
 import {
   QUOTA_EXCESS_MAX,
   QUOTA_WAIT_BYTES_MAX,
@@ -26,6 +25,10 @@ export interface QuotaGateDependencies {
   readonly alarm: Pick<NoSpaceAlarm, "raise" | "isActive">;
   /** Whether compacted rows still count against the quota. */
   readonly isCompacting: () => boolean;
+  /** Calls back when the compactions so far have removed their rows from the file. */
+  readonly whenCompacted: (done: () => void) => void;
+  /** A generous estimate of the bytes that all writes so far have added. */
+  readonly writtenBytes: () => number;
   readonly clock: Pick<Clock, "monotonicMs">;
 }
 
@@ -39,6 +42,7 @@ export class QuotaGate {
   #waitingBytes = 0;
   /** Whether an entry was applied without room, and the alarm depends on a compaction. */
   #isExceeded = false;
+  #isMeasuring = false;
   /** Whether the disk was full while the member's current alarm has been active. It may have been before a restart. */
   #wasDiskFull = true;
 
@@ -85,8 +89,26 @@ export class QuotaGate {
 
   /** An entry was applied that the store has no room for. Other members' clients cannot be held back. */
   exceeded(): void {
-    if (this.#mayGetRoom) this.#isExceeded = true;
-    else this.#dependencies.alarm.raise();
+    if (!this.#mayGetRoom) return this.#dependencies.alarm.raise();
+    this.#isExceeded = true;
+    if (!this.#isMeasuring) this.#measureUncompacted();
+  }
+
+  /**
+   * One compaction may follow another without a pause, while the data really exceeds the quota. What
+   * is left after the pending compactions, less the writes meanwhile, is the data that is not compacted now.
+   */
+  #measureUncompacted(): void {
+    const { quota, alarm, whenCompacted, writtenBytes } = this.#dependencies;
+    const writtenBefore = writtenBytes();
+    this.#isMeasuring = true;
+    whenCompacted(() => {
+      this.#isMeasuring = false;
+      const { space } = quota;
+      if (space === undefined || quota.hasRoomFor(1)) return;
+      const uncompactedBytes = space.usedBytes - (writtenBytes() - writtenBefore);
+      if (uncompactedBytes >= QUOTA_EXCESS_MAX * space.limitBytes) alarm.raise();
+    });
   }
 
   /** Call it after each iteration. */
@@ -120,8 +142,6 @@ export class QuotaGate {
 
   get #mayGetRoom(): boolean {
     const { quota, alarm, isCompacting } = this.#dependencies;
-    const { space } = quota;
-    if (space === undefined || shareOf(space) >= QUOTA_EXCESS_MAX) return false;
-    return isCompacting() && !alarm.isActive;
+    return quota.space !== undefined && isCompacting() && !alarm.isActive;
   }
 }
