@@ -3,6 +3,7 @@
 // `--early-apply` beside members of etcd, and with programs whose only endpoint is the stalled member.
 
 import { expect, onTestFinished, test } from "vitest";
+import { ClusterService } from "../../src/api/gen/etcdserverpb.ts";
 import { BEYOND_WINDOW, EARLY, earlyApplyCluster } from "../integration/e2e/early-apply-cluster.ts";
 import { put } from "../integration/e2e/members.ts";
 import {
@@ -11,7 +12,12 @@ import {
   type KubeList,
 } from "../support/harness/kube-apiserver.ts";
 import { orLeftOut } from "../support/harness/left-out.ts";
-import { genuineCommand, type ServerCommand } from "../support/harness/server-command.ts";
+import {
+  genuineCommand,
+  olderCommands,
+  oldestCommands,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
 import { tempDir } from "../support/harness/temp-dir.ts";
 import { hasPatroni, startPatroni, TTL_SECONDS } from "./patroni.ts";
 
@@ -25,6 +31,20 @@ test("a follower of etcd completes the quorum for a stalled member", async () =>
   await untilReported();
   await puts(BEYOND_WINDOW);
   await cluster.sameHash();
+});
+
+test("members of etcd count as the remaining voters when the stalled member is removed", async () => {
+  const { cluster, stall, puts } = await earlyApplyCluster(1, {}, [
+    oldestCommands()[0] ?? etcd,
+    olderCommands()[0] ?? etcd,
+  ]);
+  const ID = await cluster.id(0);
+  await stall();
+  await puts(1);
+  await cluster.whenHealthy(() =>
+    cluster.ask(0, (client) => client.unary(ClusterService.memberRemove, { ID })),
+  );
+  await expect.poll(() => cluster.memberNames(1)).toHaveLength(2);
 });
 
 test("under a leader of etcd, a stalled member serves for one window, and catches up later", async () => {

@@ -60,6 +60,14 @@ groups:
         annotations:
           summary: "The disk or the main thread of {{ $labels.instance }} is stalled"
           runbook_url: docs/alerts.md#etcdmemberstalled
+      # Only --early-apply has a limit. Without the flag, a leader sends at most 8 MiB ahead.
+      - alert: EtcdWalBacklog
+        expr: etcdx_wal_backlog_bytes > clamp_max((etcdx_wal_backlog_limit_bytes > 0) / 2, 8 * 1024 * 1024)
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The WAL of {{ $labels.instance }} is behind, so the quorum cannot use this member"
+          runbook_url: docs/alerts.md#etcdwalbacklog
       # The reason can change while the fault lasts, which must not restart the wait.
       - alert: EtcdRedirectingClients
         expr: max without (reason) (etcdx_redirecting_clients) == 1

@@ -36,7 +36,7 @@ export async function changeMembers<T>(
 function reasonOf(members: readonly Member[], programName: string): string {
   const fresh = members.find(({ name }) => name === "");
   if (fresh === undefined) {
-    return "a member is unreachable, or has been connected for only a few seconds; `endpoint health --cluster` shows which";
+    return "a member is unreachable or cannot write, or has been connected for only a few seconds; `endpoint health --cluster` shows which";
   }
   const place = escapeForTerminal(fresh.peerURLs.join(", "));
   const removal = `${programName} member remove ${fresh.ID.toString(16)}`;

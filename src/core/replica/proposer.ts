@@ -166,11 +166,10 @@ export class Proposer<P extends Proposal> {
   /** A write must not happen long after its caller has left, or was told that it failed. */
   #isWanted({ answered, waiter, proposedMs }: P): boolean {
     const { repeatsLostWrites, clock, requestTimeoutTicks, tickMs } = this.#options;
-    if (answered || waiter?.isGone === true) return false;
+    if (answered || waiter?.isGone === true || waiter?.isUnwanted === true) return false;
     if (repeatsLostWrites !== true) return true;
     // Ticks stand still while the process is paused.
-    const isOverdue = clock.monotonicMs() - proposedMs >= requestTimeoutTicks * tickMs;
-    return !isOverdue && waiter?.isUnwanted !== true;
+    return clock.monotonicMs() - proposedMs < requestTimeoutTicks * tickMs;
   }
 
   #drop(proposals: readonly P[]): void {

@@ -12,6 +12,7 @@ import type { DiskStall, ReplicaLoop } from "../replica/index.ts";
 
 /** The request of a probe: one key, as in etcd. */
 const PROBE = RangeRequest.create({ key: Uint8Array.of(0), limit: 1, keysOnly: true });
+const WAL_BEHIND = "the WAL lacks entries that this member has applied: check its disk";
 
 /** The member as its HTTP endpoints see it. */
 export class MemberHealth implements HealthSource {
@@ -22,6 +23,7 @@ export class MemberHealth implements HealthSource {
   readonly #storage: Storage;
   readonly #alarms: AlarmSet;
   readonly #diskStall: DiskStall;
+  readonly #whenStored: () => Promise<boolean>;
 
   constructor(
     replica: ReplicaLoop,
@@ -29,12 +31,14 @@ export class MemberHealth implements HealthSource {
     storage: Storage,
     alarms: AlarmSet,
     diskStall: DiskStall,
+    whenStored: () => Promise<boolean>,
   ) {
     this.#replica = replica;
     this.#membership = membership;
     this.#storage = storage;
     this.#alarms = alarms;
     this.#diskStall = diskStall;
+    this.#whenStored = whenStored;
   }
 
   get isLearner(): boolean {
@@ -63,11 +67,11 @@ export class MemberHealth implements HealthSource {
     unlessUnreadable(() => executeRange(this.#replica.store, PROBE));
   }
 
-  linearizableRead(): Promise<void> {
+  async linearizableRead(): Promise<void> {
     // A read may still succeed, but load balancers must know that writes do not.
     const cause = this.#diskStall.cause ?? this.problem;
-    if (cause !== undefined) return Promise.reject(new Error(cause));
-    return new Promise((resolve, reject) => {
+    if (cause !== undefined) throw new Error(cause);
+    await new Promise<void>((resolve, reject) => {
       this.#replica.read({
         serve: () => {
           unlessUnreadable(() => executeRange(this.#replica.store, PROBE));
@@ -76,6 +80,8 @@ export class MemberHealth implements HealthSource {
         unserved: (reason) => reject(new Error(refusalStatus[reason].message)),
       });
     });
+    // With early apply, a member serves reads while the quorum cannot use it.
+    if (!(await this.#whenStored())) throw new Error(this.#diskStall.cause ?? WAL_BEHIND);
   }
 }
 

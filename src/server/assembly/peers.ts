@@ -139,7 +139,7 @@ function renewalBatches(
 }
 
 function memberChanges(
-  { config, state, member, engines, client, clock, logger, metrics }: MemberBase,
+  { config, state, member, engines, client, clock, timers, logger, metrics }: MemberBase,
   { transport }: PeerLinks,
   leader: LeaderClient,
 ): MemberChanges {
@@ -151,6 +151,9 @@ function memberChanges(
     learnersMax: config.maxLearners,
     checksLearnersAsVoters: config.isCalledEtcd,
     clock,
+    timers,
+    // By default, the rejection then arrives before etcdctl's timeout of 5 s.
+    writeCheckMs: config.requestTimeoutMs / 2,
     logger,
     activeSinceMs: (id) => transport.activeSinceMs(id),
     promoted: promotions(metrics),

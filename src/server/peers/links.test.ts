@@ -437,6 +437,24 @@ test.each([
   expect(one.gone).toEqual([]);
 });
 
+test("a member is known as etcdx from its stream, until it is long away or returns as etcd", async () => {
+  const one = await Node.start(1n);
+  const two = await scriptedPeer(one);
+  const own = { ...stranger, memberId: 2n };
+  expect(one.transport.isEtcdx(2n)).toBe(false);
+  (await dialAsTwo(one, requestHeaders(own, 1n)))();
+  two.close();
+  await eventually(() => one.gone.length > 0);
+  expect(one.transport.isEtcdx(2n)).toBe(true);
+  const laterMs = systemClock.monotonicMs() + 30_000;
+  const clock = vi.spyOn(systemClock, "monotonicMs").mockReturnValue(laterMs);
+  const isKnownLater = one.transport.isEtcdx(2n);
+  clock.mockRestore();
+  expect(isKnownLater).toBe(false);
+  await dialAsTwo(one, { ...requestHeaders(own), "X-Raft-To": "1" });
+  expect(one.transport.isEtcdx(2n)).toBe(false);
+});
+
 test("a stream takes all proposals that have waited together, even beyond its limit", async () => {
   const [one, two] = await linked();
   await attached(one, two);

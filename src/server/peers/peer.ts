@@ -18,6 +18,8 @@ const MESSAGE_FIELD_BYTES = 128;
 const ENTRY_FIELD_BYTES = 40;
 /** Entries that are larger on average go to the socket without a copy. */
 const COPIED_ENTRY_BYTES_MAX = 16 * 1024;
+/** A peer that has been away for longer may have been rolled back to etcd. An election ends sooner. */
+const KNOWN_AS_ETCDX_MS = 30_000;
 
 export interface PeerOptions extends PostsOptions, ProberOptions {
   readonly status: PeerStatus;
@@ -45,6 +47,8 @@ export class Peer {
   /** For each post of the peer that is being read: how much has arrived since its header. */
   readonly #arriving = new Set<() => number>();
   #reportsGone = false;
+  /** When the peer last had a stream as etcdx; undefined if its last stream was that of etcd. */
+  #etcdxAtMs: number | undefined;
 
   constructor(options: PeerOptions) {
     this.#options = options;
@@ -65,6 +69,19 @@ export class Peer {
     (kind === "msgapp" ? this.appends : this.messages).attach(response);
     // As leader, etcd renews leases without asking a quorum, so it must get its election timeout.
     if (kind === "message") this.#reportsGone = this.messages.acceptsRenewals;
+    this.#noteProgram();
+  }
+
+  /** False in doubt: before the peer's first stream, and after a long absence. */
+  get isEtcdx(): boolean {
+    if (this.#etcdxAtMs === undefined) return false;
+    return this.#options.clock.monotonicMs() - this.#etcdxAtMs < KNOWN_AS_ETCDX_MS;
+  }
+
+  #noteProgram(): void {
+    const { isAttached, acceptsRenewals } = this.messages;
+    if (!isAttached) return;
+    this.#etcdxAtMs = acceptsRenewals ? this.#options.clock.monotonicMs() : undefined;
   }
 
   /** A proxy or a firewall before the peer's port leaves the connections that the peer has opened. */
@@ -151,6 +168,7 @@ export class Peer {
   heartbeat(): void {
     this.appends.heartbeat();
     this.messages.heartbeat();
+    this.#noteProgram();
   }
 
   stop(): void {

@@ -164,6 +164,11 @@ export class Transport {
     return this.#peers.get(id)?.isConnected === true;
   }
 
+  /** Whether the member is known to run etcdx. */
+  isEtcdx(id: bigint): boolean {
+    return this.#peers.get(id)?.isEtcdx === true;
+  }
+
   /** The number of members with streams in both directions. */
   get connectedPeers(): number {
     return [...this.#peers.values()].filter(({ isConnected }) => isConnected).length;

@@ -9,6 +9,7 @@ import { credentials } from "@grpc/grpc-js";
 import { expect, onTestFinished, test } from "vitest";
 import {
   AuthService,
+  ClusterService,
   KVService,
   LeaseService,
   WatchService,
@@ -82,6 +83,25 @@ test("a lock passes to the stalled member, and keeps its holder when that member
   const queue = { key, rangeEnd: Buffer.from("l") };
   const { kvs } = await cluster.ask(0, (client) => client.unary(KVService.range, queue));
   expect(kvs).toMatchObject([{ key: holder.key, lease: 2n }]);
+});
+
+test("health checks and the removal of another member wait for the WAL", async () => {
+  const { cluster, server, stall, puts, statusOf } = await earlyApplyCluster(1);
+  const [stalled, healthy] = [await cluster.id(0), await cluster.id(2)];
+  await stall();
+  await puts(1);
+  // The stall is too young to be reported, so only the wait for the WAL can fail these checks.
+  const [health, ...statuses] = await Promise.all([
+    runOwn(ctlProgram, ["endpoint", "health", `--endpoints=${server.url}`]),
+    ...["/readyz", "/health", "/livez", "/health?serializable=true"].map(statusOf),
+  ]);
+  expect(health.stderr).toContain("is unhealthy");
+  expect(statuses).toEqual([503, 503, 200, 200]);
+  const remove = (ID: bigint) =>
+    cluster.ask(1, (client) => client.unary(ClusterService.memberRemove, { ID }));
+  await expect(remove(healthy)).rejects.toThrow("unhealthy cluster");
+  await cluster.member(1).process?.logged("too few of the remaining voters can write");
+  expect((await remove(stalled)).members).toHaveLength(2);
 });
 
 test("one of five members is replaced through the stalled one, which then forgets that in a kill", async () => {

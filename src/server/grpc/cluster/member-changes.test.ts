@@ -4,18 +4,28 @@ import { expect, test } from "vitest";
 import { rpcErrors } from "../../../api/rpc-errors.ts";
 import { silentLogger } from "../../../base/contracts/logger.ts";
 import type { Member } from "../../../core/membership/index.ts";
-import { MemberChanges } from "./member-changes.ts";
+import { MemberChanges, type MemberChangesDependencies } from "./member-changes.ts";
 
 const NOW_MS = 60_000;
 const HEALTHY_SINCE_MS = 10_000;
 
-/** How each other voter is: reached for long, just now, not any more, or never started. */
-type State = "healthy" | "young" | "gone" | "unstarted";
+/** How each other voter is: reached for long, with a stalled WAL, reached just now, not any more, or never started. */
+type State = "healthy" | "stalled" | "young" | "gone" | "unstarted";
 
-const sinceMs = { healthy: HEALTHY_SINCE_MS, young: NOW_MS - 100, gone: undefined } as const;
+const sinceMs = {
+  healthy: HEALTHY_SINCE_MS,
+  stalled: HEALTHY_SINCE_MS,
+  young: NOW_MS - 100,
+  gone: undefined,
+} as const;
 
 /** Member 1 of a cluster whose other voters are in these states. */
-function changesOf(others: readonly State[], addsAsLearner = false, isEtcd = false): MemberChanges {
+function changesOf(
+  others: readonly State[],
+  addsAsLearner = false,
+  isEtcd = false,
+  overrides: Partial<MemberChangesDependencies> = {},
+): MemberChanges {
   const states = new Map(others.map((state, at) => [BigInt(at + 2), state]));
   const members: Member[] = [1n, ...states.keys()].map((id) => ({
     id,
@@ -49,7 +59,11 @@ function changesOf(others: readonly State[], addsAsLearner = false, isEtcd = fal
     checksLearnersAsVoters: isEtcd,
     isAuthEnabled: () => false,
     whenStored: async () => true,
-    readsLinearizably: async () => false,
+    readsLinearizably: async ({ id }) =>
+      states.get(id) === "stalled" ? new Promise(() => {}) : states.has(id),
+    // Time passes only in a test that replaces this.
+    timers: { after: () => () => {} },
+    writeCheckMs: 1,
     clock: { monotonicMs: () => NOW_MS, unixMs: () => NOW_MS },
     logger: silentLogger,
     activeSinceMs: (id) => {
@@ -58,6 +72,7 @@ function changesOf(others: readonly State[], addsAsLearner = false, isEtcd = fal
     },
     promoted: () => {},
     promoteAtLeader: async () => ({ kind: "refused", error: rpcErrors.timeout }),
+    ...overrides,
   });
 }
 
@@ -129,4 +144,29 @@ test.each<[readonly State[], boolean]>([
     const outcome = await changesOf(others, false, true).add(["http://127.0.0.1:9"], isLearner);
     expect(outcome).toMatchObject(isAllowed ? { kind: "members" } : { error: unhealthy });
   }
+});
+
+test.each<[State[]]>([
+  [["stalled", "healthy"]],
+  [["gone", "stalled"]],
+  [["healthy", "stalled", "healthy", "healthy"]],
+])("the first of %j is removed without a wait for a stalled member", async (others) => {
+  expect((await changesOf(others).remove(2n)).kind).toBe("members");
+});
+
+test("a removal needs a quorum of remaining voters that can write", async () => {
+  const rejected = { kind: "refused", error: unhealthy };
+  const after = (_: number, fire: () => void) => {
+    const timer = setImmediate(fire);
+    return () => clearImmediate(timer);
+  };
+  const beside = changesOf(["healthy", "stalled"], false, false, { timers: { after } });
+  expect([await beside.remove(1n), await beside.remove(2n)]).toEqual([rejected, rejected]);
+  const stalled = changesOf(["healthy", "healthy"], false, false, {
+    whenStored: async () => false,
+  });
+  expect(await stalled.remove(2n)).toEqual(rejected);
+  expect((await stalled.remove(1n)).kind).toBe("members");
+  const unchecked = changesOf(["healthy", "stalled"], false, false, { isStrict: false });
+  expect((await unchecked.remove(2n)).kind).toBe("members");
 });

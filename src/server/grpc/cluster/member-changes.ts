@@ -3,6 +3,7 @@
 import { type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import type { Clock } from "../../../base/contracts/clock.ts";
 import type { Logger } from "../../../base/contracts/logger.ts";
+import type { Timers } from "../../../base/contracts/timers.ts";
 import { majorityOf } from "../../../base/majority.ts";
 import { sha1 } from "../../../base/sha1.ts";
 import { parseMemberUrls } from "../../../cluster-urls/index.ts";
@@ -55,6 +56,9 @@ export interface MemberChangesDependencies {
   /** Whether adding a learner needs as many healthy voters as adding a voter, as in etcd. */
   readonly checksLearnersAsVoters: boolean;
   readonly clock: Clock;
+  readonly timers: Pick<Timers, "after">;
+  /** How long a removal waits for the remaining voters to show that they can write. */
+  readonly writeCheckMs: number;
   readonly logger: Logger;
   /** Since when another member is reachable, monotonic; undefined if it is not. */
   readonly activeSinceMs: (id: bigint) => number | undefined;
@@ -109,9 +113,54 @@ export class MemberChanges {
   }
 
   async remove(id: bigint): Promise<MembersOutcome> {
+    const lagging = this.#checkRemoving(id) === undefined ? await this.#laggingWithout(id) : [];
+    // The members may have changed during the wait.
     const error = this.#checkRemoving(id);
-    if (error === undefined) return this.#propose({ kind: "remove", id });
-    return this.#reject("remove", id, error);
+    if (error !== undefined) return this.#reject("remove", id, error);
+    if (lagging.length === 0) return this.#propose({ kind: "remove", id });
+    const text = "rejecting member remove request; too few of the remaining voters can write";
+    this.#dependencies.logger.log("warn", CALLER, text, {
+      "requested-member-id": id.toString(16),
+      "missing-voters": lagging.map((member) => member.name || member.id.toString(16)),
+      "next-step": "check the disks and peer URLs of the missing voters, or remove them first",
+    });
+    return refused(rpcErrors.unhealthy);
+  }
+
+  /** The other voters that have not shown a current WAL in time. Empty as soon as a quorum of them has. */
+  async #laggingWithout(id: bigint): Promise<Member[]> {
+    const { isStrict, replica, activeSinceMs, timers, writeCheckMs } = this.#dependencies;
+    const others = this.#voters().filter((member) => member.id !== id);
+    // The removal of an unreachable member commits only if a quorum of the others writes it.
+    const isUnreachable = id !== replica.memberId && activeSinceMs(id) === undefined;
+    if (!isStrict || isUnreachable || others.length === this.#voters().length) return [];
+    const lagging = new Set(others);
+    const hasQuorum = (): boolean => others.length - lagging.size >= majorityOf(others.length);
+    const { promise: decided, resolve } = Promise.withResolvers<void>();
+    const checks = others.map(async (member) => {
+      if (await this.#hasCurrentWal(member)) lagging.delete(member);
+      if (hasQuorum()) resolve();
+    });
+    await Promise.race([decided, Promise.all(checks)]).finally(timers.after(writeCheckMs, resolve));
+    return hasQuorum() ? [] : [...lagging];
+  }
+
+  /** Whether the member's WAL has every entry that was committed before this call. */
+  async #hasCurrentWal(member: Member): Promise<boolean> {
+    const { replica, activeSinceMs, whenStored, readsLinearizably } = this.#dependencies;
+    if (member.id === replica.memberId) return (await this.#read()) === undefined && whenStored();
+    // Raft's streams check the member ID: without one, another member may be serving that URL.
+    return activeSinceMs(member.id) !== undefined && readsLinearizably(member);
+  }
+
+  /** Makes a linearizable read, and resolves with its error. */
+  #read(): Promise<RpcError | undefined> {
+    return new Promise((resolve) => {
+      this.#dependencies.replica.read({
+        serve: () => resolve(undefined),
+        unserved: (reason) => resolve(refusalStatus[reason]),
+      });
+    });
   }
 
   /** Logs why a change would endanger the majority, since the error does not say it. */
@@ -165,24 +214,15 @@ export class MemberChanges {
    * a linearizable read has every committed entry. Only for changes that are already authorized.
    */
   async promoteCaughtUp(id: bigint): Promise<MembersOutcome> {
-    const { replica, members, activeSinceMs, readsLinearizably } = this.#dependencies;
+    const { members } = this.#dependencies;
     const here = await this.promoteHere(id);
     if (here !== undefined) return here;
-    const unread = await new Promise<RpcError | undefined>((resolve) => {
-      replica.read({
-        serve: () => resolve(undefined),
-        unserved: (reason) => resolve(refusalStatus[reason]),
-      });
-    });
+    const unread = await this.#read();
     if (unread !== undefined) return refused(unread);
     const member = members().find((each) => each.id === id);
     if (member === undefined) return refused(rpcErrors.memberNotFound);
     if (!member.isLearner) return refused(rpcErrors.memberNotLearner);
-    // Raft's streams check the member ID: without one, another member may be serving that URL.
-    const hasCaughtUp =
-      id === replica.memberId
-        ? await this.#dependencies.whenStored()
-        : activeSinceMs(id) !== undefined && (await readsLinearizably(member));
+    const hasCaughtUp = await this.#hasCurrentWal(member);
     return hasCaughtUp ? this.#giveVote(id) : refused(rpcErrors.learnerNotReady);
   }
 

@@ -19,7 +19,7 @@ import type { Methods, UnaryMethods } from "../service.ts";
 import { singleRequest } from "../single-request.ts";
 import { CallFailure } from "./call-failure.ts";
 import { CallerKeys } from "./caller-keys.ts";
-import { type Coordination, endsByStop, forCaller, refusal } from "./for-caller.ts";
+import { type Cleanup, type Coordination, endsByStop, forCaller, refusal } from "./for-caller.ts";
 import { inQueue } from "./queue-place.ts";
 
 type Header = ResponseHeader | undefined;
@@ -47,7 +47,7 @@ export function electionStreams(needs: Coordination): Methods {
 async function campaign(
   keys: CallerKeys,
   { name, lease: given, value }: CampaignRequest,
-  cleanup: CallerKeys,
+  cleanup: Cleanup,
 ): Promise<CampaignResponse> {
   const lease = await keys.leaseOr(given);
   return inQueue(keys, cleanup, { name, lease, value }, async (joined) => {

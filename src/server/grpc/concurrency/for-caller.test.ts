@@ -6,9 +6,10 @@ import { ElectionService } from "../../../api/gen/v3electionpb.ts";
 import { LockService } from "../../../api/gen/v3lockpb.ts";
 import { GrpcCode, type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import { systemClock } from "../../../platform/system-clock.ts";
-import { LocalCalls, Metadata, type Method } from "../../h2/index.ts";
+import { LocalCalls, Metadata, type Method, type UnaryCall } from "../../h2/index.ts";
 import { openAccess } from "../testing/open-access.ts";
 import { electionMethods, electionStreams } from "./election.ts";
+import { forCaller } from "./for-caller.ts";
 import { lockMethods } from "./lock.ts";
 
 /** The code of a call whose first read fails with this error. */
@@ -20,11 +21,20 @@ function codeAfter(
 ) {
   const failing: Method = { kind: "unary", handler: (call) => call.fail(code, message) };
   const calls = LocalCalls.of(new Map([[KVService.range.path, failing]]), systemClock);
-  const needs = { calls, access: openAccess(), isStopping: () => isStopping };
+  const needs = {
+    calls,
+    access: openAccess(),
+    isStopping: () => isStopping,
+    mayHaveEtcdMembers: () => false,
+  };
   const methods = new Map(electionStreams(needs));
   for (const [name, handler] of [...lockMethods(needs), ...electionMethods(needs)]) {
     methods.set(name, { kind: "unary", handler });
   }
+  return codeOf(methods, path, request);
+}
+
+function codeOf(methods: Map<string, Method>, path: string, request: Uint8Array) {
   const caller = { peerAddress: "", certificateName: undefined, deadlineMs: undefined };
   return new Promise<number>((onEnd) => {
     const listener = { bufferedBytes: 0, onMessage: () => true, onEnd, onReleased: () => {} };
@@ -49,3 +59,31 @@ test.each([
   expect(await codeAfter(rpcErrors.permissionDenied, true, path, request)).toBe(otherwise);
   expect(await codeAfter(rpcErrors.timeout, false, path, request)).toBe(otherwise);
 });
+
+test.each([true, false])(
+  "whether a cleanup is prompt follows the members at its time: %s",
+  async (hasEtcd) => {
+    const proposed = Promise.withResolvers<UnaryCall>();
+    const txn: Method = { kind: "unary", handler: proposed.resolve };
+    const calls = LocalCalls.of(new Map([[KVService.txn.path, txn]]), systemClock);
+    let isMixed = !hasEtcd;
+    const needs = {
+      calls,
+      access: openAccess(),
+      isStopping: () => false,
+      mayHaveEtcdMembers: () => isMixed,
+    };
+    const [path, handler] = forCaller(needs, KVService.txn, (_keys, request, cleanup) => {
+      isMixed = hasEtcd;
+      return cleanup.ask(KVService.txn, request);
+    });
+    const ended = codeOf(new Map([[path, { kind: "unary", handler }]]), path, Buffer.of());
+    const call = await proposed.promise;
+    expect([call.cannotWait, call.hasClientLeft?.() ?? false]).toEqual([hasEtcd, false]);
+    // A cleanup that waits is withdrawn when a member returns as etcd.
+    isMixed = true;
+    expect(call.hasClientLeft?.() ?? false).toBe(!hasEtcd);
+    call.respond(Buffer.of());
+    expect(await ended).toBe(GrpcCode.ok);
+  },
+);

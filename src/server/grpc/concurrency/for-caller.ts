@@ -12,6 +12,8 @@ export interface Coordination {
   readonly calls: LocalCalls;
   readonly access: Pick<Access, "caller">;
   readonly isStopping: () => boolean;
+  /** False only if every other member is known to run etcdx. */
+  readonly mayHaveEtcdMembers: () => boolean;
 }
 
 /**
@@ -34,6 +36,25 @@ export function refusal(text: string): CallFailure {
   return new CallFailure(GrpcCode.unknown, text);
 }
 
+export type Cleanup = Pick<CallerKeys, "ask">;
+
+/**
+ * Beside etcd members, a cleanup is proposed immediately or never: soon the caller may hold the same
+ * key through such a member, which does not write it (ADR 70).
+ */
+function cleanupFor(needs: Coordination, peerAddress: string, username: string): Cleanup {
+  const origin = { metadata: Metadata.of([]), peerAddress, certificateName: username };
+  return {
+    ask: (method, request) => {
+      const cannotWait = needs.mayHaveEtcdMembers();
+      // A member may return as etcd while the cleanup waits, which then withdraws it.
+      const hasClientLeft = cannotWait ? undefined : needs.mayHaveEtcdMembers;
+      const keys = new CallerKeys(needs.calls, { ...origin, cannotWait, hasClientLeft });
+      return keys.ask(method, request);
+    },
+  };
+}
+
 /**
  * A unary method that makes other calls with its caller's permissions. `work` is cancelled when the
  * caller leaves. `cleanup` acts as the caller's user, also after the caller has left or its token
@@ -42,7 +63,7 @@ export function refusal(text: string): CallFailure {
 export function forCaller<Request, Answer>(
   needs: Coordination,
   method: MethodDescriptor<Request, Answer>,
-  work: (keys: CallerKeys, request: Request, cleanup: CallerKeys) => Promise<Answer>,
+  work: (keys: CallerKeys, request: Request, cleanup: Cleanup) => Promise<Answer>,
 ): readonly [path: string, handler: UnaryHandler] {
   const { calls, access } = needs;
   const handler: UnaryHandler = (call, message) => {
@@ -53,13 +74,7 @@ export function forCaller<Request, Answer>(
     const metadata = Metadata.of([...call.metadata.all()].filter(([name]) => name !== "hasleader"));
     const keys = new CallerKeys(calls, { metadata, peerAddress, certificateName });
     call.onCancel(() => keys.giveUp());
-    const cleanup = new CallerKeys(calls, {
-      metadata: Metadata.of([]),
-      peerAddress,
-      certificateName: access.caller(call).username,
-      // Soon the caller may hold the same key through an etcd member, which does not write it (ADR 70).
-      cannotWait: true,
-    });
+    const cleanup = cleanupFor(needs, peerAddress, access.caller(call).username);
     work(keys, request, cleanup).then(
       (answer) => {
         if (call.ended) call.release();

@@ -5,7 +5,7 @@ import { type LockRequest, type LockResponse, LockService } from "../../../api/g
 import { untilFirst } from "../../../concurrency/key-queue.ts";
 import type { UnaryMethods } from "../service.ts";
 import type { CallerKeys } from "./caller-keys.ts";
-import { type Coordination, forCaller, refusal } from "./for-caller.ts";
+import { type Cleanup, type Coordination, forCaller, refusal } from "./for-caller.ts";
 import { inQueue } from "./queue-place.ts";
 
 /** `v3lockpb.Lock`. */
@@ -22,7 +22,7 @@ export function lockMethods(needs: Coordination): UnaryMethods {
 async function lock(
   keys: CallerKeys,
   { name, lease: given }: LockRequest,
-  cleanup: CallerKeys,
+  cleanup: Cleanup,
 ): Promise<LockResponse> {
   const lease = await keys.leaseOr(given);
   return inQueue(keys, cleanup, { name, lease }, async ({ key, revision, isFirst, header }) => {

@@ -47,6 +47,8 @@ export interface MaintenanceOptions {
   readonly alarms: AlarmSet;
   readonly membership: ClusterMembership;
   readonly hashes: HashJobs;
+  /** Resolves with true once this member's WAL has the applied entries, and with false after a timeout. */
+  readonly whenStored: () => Promise<boolean>;
   /** Transfers the leadership; false if the other member does not lead in time. */
   readonly transferLeader: (target: bigint) => Promise<boolean>;
   readonly logger: Logger;
@@ -107,12 +109,19 @@ export class MaintenanceService {
   };
 
   readonly #alarm = (call: UnaryCall, message: Uint8Array): void => {
-    const { replica, access } = this.#options;
+    const { replica, access, whenStored, logger } = this.#options;
     // Listing goes through the log too, as in etcd.
     proposeFor(call, replica, replica.prepare("alarm", message, access.caller(call)), (result) => {
       invariant(result.kind === "alarm", `an alarm was answered with ${result.kind}`);
       const alarms = [...result.alarms];
-      call.respond(AlarmResponse.encode({ header: this.#header(), alarms }));
+      const response = AlarmResponse.encode({ header: this.#header(), alarms });
+      const respond = (isStored: boolean): void => {
+        if (call.ended) call.release();
+        else if (isStored) call.respond(response);
+        else refuse(call, rpcErrors.timeout);
+      };
+      // `endpoint health` ends with this call, and must not pass a member that the quorum cannot use.
+      whenStored().then(respond).catch(failing(call, logger));
     });
   };
 
