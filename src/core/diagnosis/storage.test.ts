@@ -121,3 +121,15 @@ test.each<[string, number, string | undefined, Change[], boolean]>([
   const found = findings.find(({ summary }) => summary.includes("second copy"));
   expect(found?.advice.includes("try defrag first")).toBe(is);
 });
+
+test.each([
+  [79, true],
+  [80, false],
+])("NOSPACE without a current shortage names a disk with %d MiB free: %s", (free, isNamed) => {
+  const metrics = { shortage: "none", disk: { usedBytes: 1e9, limitBytes: 1e9 + free * 2 ** 20 } };
+  const { findings } = diagnose(factsWith([{ alarms: ["NOSPACE"], metrics }]));
+  const alarm = findings.find(({ check }) => check === "alarms");
+  expect(alarm?.evidence.includes("the disk of n1")).toBe(isNamed);
+  expect(alarm?.advice.includes("--max-wals")).toBe(isNamed);
+  expect(alarm?.remedy?.command).toContain("alarm disarm");
+});

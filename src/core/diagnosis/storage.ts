@@ -7,6 +7,7 @@ import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import {
   DEFRAGMENT_SPARE_BYTES,
+  DISK_FULL_BYTES,
   leastCopyBytes,
   type Space,
   secondCopyBytes,
@@ -190,6 +191,22 @@ function shortage(facts: Facts, member: MemberFacts) {
   };
 }
 
+/**
+ * The disk guard counts buffered writes, so its alarm can end the shortage that it reports. A disk on which
+ * it can act is therefore named, whatever it reports now.
+ */
+function withSmallDisk({ members }: Facts, finding: Finding): Finding {
+  const small = [finding.member, ...members].find(
+    (each) => freeOf(each?.metrics?.disk) < DISK_FULL_BYTES,
+  );
+  if (small === undefined || finding.page === DISK_STEPS.page) return finding;
+  return {
+    ...finding,
+    evidence: `${finding.evidence}; the disk of ${small.name} has ${bytesText(freeOf(small.metrics?.disk))} free, so the alarm may return with the next writes`,
+    advice: `Free disk space on ${small.name}: remove other files, lower --max-wals, or enlarge the volume. ${finding.advice}`,
+  };
+}
+
 export const alarms: Rule = (facts) => {
   const { members } = facts;
   const all =
@@ -197,7 +214,7 @@ export const alarms: Rule = (facts) => {
     members.flatMap(({ id, alarms }) => alarms.map((name) => ({ memberId: id, name })));
   if (all.length === 0) return members.some(isUp) ? PASSED : unknown("no status from any member");
   const brief = (): string => `alarm ${[...new Set(all.map(({ name }) => name))].join(" and ")}`;
-  return all.map(({ memberId, name }): Finding => {
+  const findingOf = (memberId: string, name: string): Finding => {
     const member = members.find(({ id }) => id === memberId);
     const alarm = { severity: "critical", member, brief, isAlarm: true } as const;
     const isCorrupt = name === "CORRUPT";
@@ -213,6 +230,10 @@ export const alarms: Rule = (facts) => {
       evidence: `it was raised for ID ${memberId}${member ? ", and stays until it is disarmed" : ", which is not in the member list"}`,
       remedy: ifCommits(facts, text, "etcdx ctl alarm disarm"),
     };
+  };
+  return all.map(({ memberId, name }) => {
+    const finding = findingOf(memberId, name);
+    return name === "NOSPACE" ? withSmallDisk(facts, finding) : finding;
   });
 };
 
