@@ -93,6 +93,7 @@ export class ClusterState {
       hashProblem: this.comparison?.problem,
       load: undefined,
       certificates: [],
+      auth: undefined,
       scan: undefined,
     };
   }

@@ -13,6 +13,7 @@ import {
   ClusterState,
   isObserver,
   Poll,
+  readAuthFacts,
   readClusterLoad,
 } from "../collector/index.ts";
 import type { CertificateFacts, Facts, MemberFacts } from "../core/diagnosis/index.ts";
@@ -24,6 +25,8 @@ const READ_MS = 2500;
 const READ_PAUSE_MS = 100;
 /** For `--scan`, under which each member reads its whole store. */
 const HASH_LIMITS = { bytesMax: Number.POSITIVE_INFINITY, waitMs: 600_000 };
+/** The time for reading all roles. */
+const ROLES_MS = 5000;
 const CLIENTS_MAX = 5;
 
 export async function collectFacts(
@@ -58,10 +61,21 @@ export async function collectFacts(
     const facts = state.facts(Date.now());
     const readsOf = new Map(reads);
     const members = facts.members.map((member) => ({ ...member, reads: readsOf.get(member.id) }));
-    return { ...facts, members, certificates, load: loadFacts(load) };
+    const auth = await authFacts(members, poll);
+    return { ...facts, members, auth, certificates, load: loadFacts(load) };
   } finally {
     poll.close();
   }
+}
+
+/** Asks a voter that has served its reads, so that a cluster without a quorum causes no further wait. */
+async function authFacts(members: readonly MemberFacts[], poll: Poll): Promise<Facts["auth"]> {
+  const voters = members.filter(({ state, isLearner }) => state === "up" && !isLearner);
+  if (voters.every(({ metrics }) => metrics?.isEtcdx)) return undefined;
+  const serving = voters.find(({ reads }) => !reads?.failures);
+  const client = serving && poll.clientOf(BigInt(`0x${serving.id}`));
+  const deadlineMs = Date.now() + ROLES_MS;
+  return client && readAuthFacts((method, request) => client.call(method, request, { deadlineMs }));
 }
 
 function loadFacts({ clients, cost: total, problems }: ClusterLoad): Facts["load"] {

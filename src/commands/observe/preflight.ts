@@ -33,6 +33,7 @@ import {
   readsLinearizably,
 } from "../../server/peers/index.ts";
 import { type Cluster, SHARED_OPTIONS } from "./cluster.ts";
+import { differenceWarnings } from "./differences.ts";
 import { AUTO_TLS } from "./server-line.ts";
 import { suitabilityWarnings } from "./suitability.ts";
 
@@ -82,6 +83,7 @@ export async function preflight(cluster: Cluster, config: ServerConfig, url: Mem
     !cluster.showsSettings &&
       `the endpoint does not show the voters' settings, as with --listen-client-http-urls: after --, repeat those that they set of --${SHARED_OPTIONS.join(", --")}`,
     ...(await suitabilityWarnings(cluster)),
+    ...(problems.some(Boolean) ? [] : await differenceWarnings(cluster, config)),
   ];
   const found = (texts: readonly unknown[]) => texts.filter((text) => typeof text === "string");
   return { problems: found(problems), warnings: found(warnings) };

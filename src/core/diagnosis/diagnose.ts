@@ -16,6 +16,7 @@ import {
   unknown,
 } from "./finding.ts";
 import { migration } from "./migration.ts";
+import { mixedCluster, twoAlarms } from "./mixed-cluster.ts";
 import { observers, observes, withoutObservers } from "./observers.ts";
 import { withRedirect } from "./redirect.ts";
 import * as speed from "./speed.ts";
@@ -51,6 +52,7 @@ const CHECKS: Readonly<Record<string, readonly Rule[]>> = {
   lag: [speed.lag],
   compaction: [storage.compaction],
   versions: [configuration.faultyReleases, configuration.versions],
+  compatibility: [mixedCluster, twoAlarms],
   settings: [configuration.settings],
   prefixes: [storage.prefixes],
   migration: [migration],

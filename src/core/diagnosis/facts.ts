@@ -162,6 +162,16 @@ const client = object({
 /** Without `notAfterMs`, it could not be read. */
 const certificate = object({ source: text, subject: text, notAfterMs: maybe });
 
+/** What decides whether etcd and etcdx members check permissions alike. */
+const auth = object({
+  /** Whether the user root exists or may exist. Authentication cannot be enabled without it. */
+  hasRoot: bool,
+  /** The roles whose permissions etcd may order differently. */
+  ambiguousRoles: texts,
+  /** Why not all roles were read; empty if they were. */
+  problem: text,
+});
+
 export const factsShape = object({
   format: oneOf(FACTS_FORMAT),
   atMs: number,
@@ -184,6 +194,8 @@ export const factsShape = object({
   /** The busiest clients first. `problem` says why some members have not reported theirs. */
   load: optional(object({ problem: text, clients: list(client, ITEMS_MAX) })),
   certificates: list(certificate, LONG_ITEMS_MAX),
+  /** Absent if no member may run etcd. */
+  auth: optional(auth),
   /** Absent without `--scan`. */
   scan: optional(
     object({ problem: text, prefixes: list(object({ prefix: text, bytes: number }), ITEMS_MAX) }),
@@ -191,6 +203,7 @@ export const factsShape = object({
 });
 
 export type Facts = TypeOf<typeof factsShape>;
+export type AuthFacts = TypeOf<typeof auth>;
 export type MemberFacts = TypeOf<typeof member>;
 export type MetricFacts = TypeOf<typeof metrics>;
 export type CertificateFacts = TypeOf<typeof certificate>;

@@ -4,6 +4,7 @@
 export { programOf } from "./configuration.ts";
 export { type CheckResult, type Diagnosis, diagnose, type Status } from "./diagnose.ts";
 export {
+  type AuthFacts,
   type CertificateFacts,
   type EndpointFacts,
   FACTS_FORMAT,
@@ -13,6 +14,7 @@ export {
   type MetricFacts,
 } from "./facts.ts";
 export { type Finding, spareVoters, titleOf, votersOf } from "./finding.ts";
+export { hasAmbiguousOrder, mixedClusterWarnings, ROLES_NAMED_MAX } from "./mixed-cluster.ts";
 export { observes, withoutObservers } from "./observers.ts";
 export { redirectCause } from "./redirect.ts";
 export { LAG_SLOW } from "./speed.ts";

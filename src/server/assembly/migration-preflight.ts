@@ -3,11 +3,18 @@
 // What `--check-config` adds for a data directory of etcd. It only reads, so etcd may be running.
 
 import { statSync } from "node:fs";
+import { Role } from "../../api/gen/authpb.ts";
 import { CLUSTER_VERSION, withoutPatch } from "../../api/versions.ts";
 import { siBytes } from "../../base/si-bytes.ts";
 import { plannedDiskBytes, secondCopyBytes } from "../../base/space.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
+import { WireReader } from "../../base/wire-reader.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
+import {
+  type AuthFacts,
+  hasAmbiguousOrder,
+  mixedClusterWarnings,
+} from "../../core/diagnosis/index.ts";
 import { isBefore35, tooOldFor } from "../../core/membership/index.ts";
 import { QUOTA_BYTES_DEFAULT } from "../../core/quota/index.ts";
 import { diskSpace } from "../../platform/disk-space.ts";
@@ -49,6 +56,13 @@ export async function migrationFindings(config: ServerConfig): Promise<Finding[]
     "a start script that tests for member/snap/db, as those of HyperShift and k0smotron do, takes this " +
     "member for empty at its second start, and may remove it: test for member/wal instead; RKE2 opens " +
     "the directory with its built-in etcd, and cannot be migrated";
+  const peers = config.forceNewCluster ? [] : await askPeers(config);
+  const releases = peers.map(({ name, versions }) => ({
+    name: escapeForTerminal(name),
+    version: versions && escapeForTerminal(versions.server),
+  }));
+  // A single member matters too: the import applies the end of etcd's WAL.
+  const differences = mixedClusterWarnings(releases, storedAuthFacts(paths.goDatabase));
   return [
     ...spaceFindings(statSync(paths.goDatabase).size, limitBytes - usedBytes),
     ...quotaFindings(
@@ -56,9 +70,8 @@ export async function migrationFindings(config: ServerConfig): Promise<Finding[]
       config.quotaBackendBytes || QUOTA_BYTES_DEFAULT,
       limitBytes,
     ),
-    ...(config.forceNewCluster
-      ? []
-      : peerFindings(await askPeers(config), config.clusterVersionMax)),
+    ...peerFindings(peers, config.clusterVersionMax),
+    ...differences.map((text): Finding => ({ level: "warning", text })),
     { level: "warning", text: startScripts },
     { level: "warning", text: tools },
   ];
@@ -88,6 +101,26 @@ function reportedBytes(path: string): number {
   } catch {
     // etcd may be writing. If the database is really corrupt, the import says so.
     return 0;
+  } finally {
+    file.close();
+  }
+}
+
+function storedAuthFacts(path: string): AuthFacts {
+  const file = new NodeDisk().open(path, "read");
+  try {
+    const reader = new BoltReader(file);
+    const hasRoot = reader.bucket("authUsers")?.get(Buffer.from("root")) !== undefined;
+    const ambiguousRoles: string[] = [];
+    const cursor = reader.bucket("authRoles")?.cursor();
+    for (let found = cursor?.first(); cursor && found; found = cursor.next()) {
+      const { name, keyPermission } = Role.read(WireReader.lenient(cursor.value));
+      if (hasAmbiguousOrder(keyPermission)) ambiguousRoles.push(escapeForTerminal(name));
+    }
+    return { hasRoot, ambiguousRoles, problem: "" };
+  } catch {
+    const problem = "etcd may have been writing its database, so run this check again";
+    return { hasRoot: true, ambiguousRoles: [], problem };
   } finally {
     file.close();
   }
