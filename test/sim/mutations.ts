@@ -378,7 +378,7 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   {
     name: "repeat a write whose caller has left",
-    edits: [replica("proposer.ts", " && waiter?.isUnwanted !== true", "")],
+    edits: [replica("proposer.ts", " || waiter?.isUnwanted === true", "")],
   },
   {
     name: "repeat writes after newer ones",
