@@ -29,6 +29,13 @@ class MissingExtents extends PageMissing {
   extentsMax = 0;
   mayWait = true;
 
+  constructor() {
+    super();
+    // A captured stack keeps the objects of its calls alive. For the copy of a defragmentation, those
+    // include the previous store, so no store would ever be freed.
+    this.stack = this.message;
+  }
+
   get wantsMore(): boolean {
     return this.extents.length < this.extentsMax;
   }
