@@ -18,9 +18,14 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
   "A slow read (p99), ms": [STEADY_ROWS.readP99],
   "A list of all pods, ms": [STEADY_ROWS.list],
 };
+/** Plain names for rows that appear only as the worst. */
+const TITLES: Readonly<Record<string, string>> = {
+  "`write_bytes` of all members, kB/s": "Counted as written by Linux, kB/s",
+};
+const NONE = "–";
 const CLUSTERS = [
-  { title: "Small: 100 nodes", part: "day", head: "three members, minutes" },
-  { title: "Large: 2,000 nodes", part: "curve", head: "2,000 nodes" },
+  { title: "100 nodes", part: "day", head: "three members, minutes" },
+  { title: "2,000 nodes", part: "curve", head: "2,000 nodes" },
 ];
 
 const numberOf = (cell = "") => Number.parseFloat(cell.replace(/[*,]/g, ""));
@@ -33,11 +38,12 @@ function extreme(rows: readonly Cells[], sign: 1 | -1): Cells | undefined {
   return known.sort((a, b) => sign * (ratioOf(b) - ratioOf(a)))[0];
 }
 
-function cellOf(row: Cells | undefined, isWorst: boolean): string {
-  if (row === undefined) return "not measured";
-  const [, own, etcd, ratio] = row;
-  const text = `${own} / ${etcd}${ratio && !ratio.startsWith("**") ? " †" : ""}`;
-  return isWorst ? `**${text}**` : text;
+/** The figures of etcd and etcdx. Those whose interval shows no difference are left out, unless they are the worst. */
+function cellsOf(row: Cells | undefined, isWorst: boolean): string[] {
+  const [, own = NONE, etcd = NONE, ratio] = row ?? [];
+  const isNoise = Boolean(ratio) && !ratio?.startsWith("**");
+  if (isWorst) return [etcd, `**${own}**${isNoise ? " (uncertain)" : ""}`];
+  return isNoise ? [NONE, NONE] : [etcd, own];
 }
 
 function clusterRows(clusters: readonly (readonly Cells[])[]): Cells[] {
@@ -48,11 +54,11 @@ function clusterRows(clusters: readonly (readonly Cells[])[]): Cells[] {
   const shown = new Map(Object.entries(ROWS));
   for (const row of clusters.flat().filter((it) => worst.includes(it) || hasFailures(it))) {
     const [name = ""] = row;
-    if (!Object.values(ROWS).flat().includes(name)) shown.set(name, [name]);
+    if (!Object.values(ROWS).flat().includes(name)) shown.set(TITLES[name] ?? name, [name]);
   }
   return [...shown].map(([title, names]) => {
     const found = clusters.map((rows) => rows.find(([name = ""]) => names.includes(name)));
-    return [title, ...found.map((row) => cellOf(row, worst.includes(row)))];
+    return [title, ...found.flatMap((row) => cellsOf(row, worst.includes(row)))];
   });
 }
 
@@ -61,7 +67,7 @@ function saturation(rows: readonly Cells[]): string[] {
   if (middle === undefined || worst === undefined) return [];
   const times = (row: Cells) => numberOf(row[3]).toFixed(2);
   return [
-    `At full load, the median throughput of ${rows.length - 1} workloads is ${times(middle)} times etcd's; the worst, \`${worst[0]}\`, has ${times(worst)}.`,
+    `At full load, the median throughput of ${rows.length - 1} workloads is ${times(middle)} times etcd's, averaged over several starts of the servers. The worst workload, \`${worst[0]}\`, has ${times(worst)}.`,
   ];
 }
 
@@ -76,7 +82,10 @@ export function headline(page: string, machine: string): string {
   return [
     `Three members serve a simulated Kubernetes cluster, and share one machine with it (${cpus}).`,
     table(
-      ["etcdx / etcd", ...CLUSTERS.map(({ title }) => title)],
+      [
+        "Lower is better",
+        ...CLUSTERS.flatMap(({ title }) => [`etcd, ${title}`, `etcdx, ${title}`]),
+      ],
       clusterRows(CLUSTERS.map(({ part, head }) => rowsIn(part, head))),
     ),
     ...saturation(rowsIn("workloads", "")),

@@ -7,34 +7,48 @@ import { HEAD, valuesOf } from "./report.ts";
 /** The table with each flag's results, whose cells begin with them. */
 const PART_OF_FLAG = { "--early-apply": "early-all", "--redirect-clients": "redirect-all" };
 
-/** The rows that the README quotes, with their names there, and the flag that improves them. */
-export const QUOTED_ROWS = new Map<string, readonly [string, (keyof typeof PART_OF_FLAG)?]>([
-  ["kill-leader", ["crashes"]],
-  ["early-slow-wal-leader", ["has a slow disk", "--early-apply"]],
-  ["early-stalled-wal-leader", ["has a stalled disk", "--early-apply"]],
-  ["partition-leader", ["is partitioned", "--redirect-clients"]],
-  ["pause-leader", ["is paused"]],
+/** A column of the comparison, its name in the README, and its unit. */
+const FAILED = ["failed, %", "failed requests", "%"] as const;
+const SLOW = ["p99, ms", "a slow request (p99)", "ms"] as const;
+const GAP = ["watch gap, s", "the longest pause of a watch", "s"] as const;
+
+interface QuotedRow {
+  readonly text: string;
+  readonly figures: readonly (typeof FAILED | typeof SLOW | typeof GAP)[];
+  /** The flag that improves it. */
+  readonly flag?: keyof typeof PART_OF_FLAG;
+}
+
+/** The rows that the README quotes. */
+export const QUOTED_ROWS = new Map<string, QuotedRow>([
+  ["kill-leader", { text: "crashes", figures: [FAILED] }],
+  ["early-slow-wal-leader", { text: "has a slow disk", figures: [SLOW], flag: "--early-apply" }],
+  [
+    "early-stalled-wal-leader",
+    { text: "has a stalled disk", figures: [FAILED, GAP], flag: "--early-apply" },
+  ],
+  [
+    "partition-leader",
+    { text: "is partitioned", figures: [FAILED, SLOW], flag: "--redirect-clients" },
+  ],
+  ["pause-leader", { text: "is paused", figures: [FAILED, GAP] }],
 ]);
 /** Their published figures are the medians of this many runs. */
 export const QUOTED_RUNS = 3;
 
 export function faultHeadline(page: string): string {
-  /** A negative `server` counts from the end of a cell. */
-  const cell = (part: string, name: string, server: number): string => {
-    const row = rowsOf(partOf(page, part)).find(([first]) => first === name);
-    const value = (column: string) => Number(valuesOf(row?.[HEAD.indexOf(column)]).at(server));
-    const [failed, gap] = [value("failed, %"), value("watch gap, s")];
-    if (Number.isNaN(failed)) return "not measured";
-    return `${failed} %, ${value("p99, ms")} ms, ${gap.toFixed(1)} s`;
-  };
-  return table(
-    ["The leader", "etcd", "etcdx", "etcdx with a flag"],
-    [...QUOTED_ROWS].map(([name, [text, flag]]) => {
+  const rows = [...QUOTED_ROWS].flatMap(([name, { text, figures, flag }]) =>
+    figures.map(([column, title, unit]) => {
+      /** A negative `server` counts from the end of a cell. */
+      const cell = (part: string, server: number): string => {
+        const row = rowsOf(partOf(page, part)).find(([first]) => first === name);
+        const value = Number(valuesOf(row?.[HEAD.indexOf(column)]).at(server));
+        return Number.isNaN(value) ? "not measured" : `${value} ${unit}`;
+      };
       const part = flag === "--early-apply" ? PART_OF_FLAG[flag] : "all";
-      const flagged = flag
-        ? `\`${flag}\`: ${cell(PART_OF_FLAG[flag], name, 0)}`
-        : "no flag applies";
-      return [text, cell(part, name, -1), cell(part, name, -2), flagged];
+      const flagged = flag ? `${cell(PART_OF_FLAG[flag], 0)} with \`${flag}\`` : "no flag applies";
+      return [`${text}: ${title}`, cell(part, -1), cell(part, -2), flagged];
     }),
   );
+  return table(["The leader", "etcd", "etcdx", "etcdx with a flag"], rows);
 }

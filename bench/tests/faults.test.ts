@@ -129,10 +129,9 @@ test("the README has the figures of each server in its own column", () => {
   const names = ["partition-leader", "early-slow-wal-leader"] as const;
   const [go, early] = [[{ name: names[0], outcomes }], [{ name: names[1], outcomes }]];
   const page = mergeComparisons(EMPTY_PAGE, { go, early, kubernetes: [] }, names, "here");
-  const [, slow, , partition, pause] = rowsOf(faultHeadline(page));
-  const plain = ["20 %, 9 ms, 0.1 s", "15.5 %, 9 ms, 0.1 s"];
-  expect(partition?.slice(1)).toEqual([...plain, "`--redirect-clients`: 0.4 %, 9 ms, 0.1 s"]);
-  expect(slow?.slice(1)).toEqual([...plain, "`--early-apply`: 0 %, 7 ms, 0.1 s"]);
+  const [, slow, , , partition, , pause] = rowsOf(faultHeadline(page));
+  expect(partition?.slice(1)).toEqual(["20 %", "15.5 %", "0.4 % with `--redirect-clients`"]);
+  expect(slow?.slice(1)).toEqual(["9 ms", "9 ms", "7 ms with `--early-apply`"]);
   expect(pause).toContain("not measured");
 });
 

@@ -95,30 +95,34 @@ function pageWithCurve(): string {
 
 test("the README has both clusters, and the worst row of each", () => {
   const text = headline(pageWithCurve(), MACHINE);
-  const none = "not measured";
-  expect(rowsOf(text).filter(([, small, large]) => small !== large)).toEqual([
-    ["CPU time of all members, millicores", "160 / 140", "600 / 600 †"],
-    ["Written to the disks, kB/s", "900 / 1,500", none],
-    ["A slow write (p99), ms", none, "20 / 50"],
-    ["A slow read (p99), ms", none, "**12 / 1**"],
-    ["flushes of the device, 1/s", "**90 / 30**", none],
+  const none = ["–", "–"];
+  expect(rowsOf(text).filter(([, small, , large]) => small !== large)).toEqual([
+    ["CPU time of all members, millicores", "140", "160", ...none],
+    ["Written to the disks, kB/s", "1,500", "900", ...none],
+    ["A slow write (p99), ms", ...none, "50", "20"],
+    ["A slow read (p99), ms", ...none, "1", "**12**"],
+    ["flushes of the device, 1/s", "30", "**90**", ...none],
   ]);
-  expect(text).toContain("3 workloads is 3.00 times etcd's; the worst, `y`, has 0.50.");
+  expect(text).toMatch(/3 workloads is 3.00 times etcd's.* The worst workload, `y`, has 0.50./);
 });
 
 test("the README has only figures of one machine, and marks a worst row that is noisy", () => {
   const page = pageWithCurve();
   const changed = (from: string, to: string) => headline(page.replace(from, to), MACHINE);
-  expect(rowsOf(changed(MACHINE, "2 × Z80"))[0]?.slice(1)).toEqual(["not measured", "600 / 600 †"]);
+  expect(
+    rowsOf(changed(MACHINE, "2 × Z80"))
+      .flat()
+      .filter((cell) => /^\d/.test(cell)),
+  ).toEqual(["50", "20", "1"]);
   expect(changed(process.versions.node, "26.0.0")).toBe(headline(page, MACHINE));
   const unknown = ratioCell([0.1, 0.4, 1.2]);
   expect(unknown).toMatch(/\), not known$/);
-  expect(changed("**12.00 (11.71–12.30)**", unknown)).toContain("**12 / 1 †**");
+  expect(changed("**12.00 (11.71–12.30)**", unknown)).toContain("**12** (uncertain)");
 });
 
 test.each(["7 | 0", "0 | 7"])("the README shows the failed requests %s", (cells) => {
   const page = pageWithCurve().replaceAll("failed requests | 0 | 0", `failed requests | ${cells}`);
-  expect(rowsOf(headline(page, MACHINE)).at(-1)?.[2]).toBe(cells.replace("|", "/"));
+  expect(rowsOf(headline(page, MACHINE)).at(-1)?.slice(3)).toEqual(cells.split(" | ").reverse());
 });
 
 test("each point of the chart is at the labels of its load and its value", () => {
