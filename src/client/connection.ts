@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { GrpcCode } from "../api/rpc-errors.ts";
+import { WireError, WireReader } from "../base/wire-reader.ts";
 import { builtinTransport } from "./builtin-transport.ts";
 import { timerAt } from "./deadline.ts";
 import { type Demand, Dialler } from "./dialler.ts";
@@ -25,7 +26,20 @@ const TIMEOUT_DIGITS_MAX = 8;
 export interface CallableMethod<Request, Response> {
   readonly path: string;
   readonly request: { encode(message: Request): Uint8Array };
-  readonly response: { decode(bytes: Uint8Array): Response };
+  readonly response: { decode(bytes: Uint8Array): Response; read?(reader: WireReader): Response };
+}
+
+/** etcd 3.5 and 3.6 return names that are not UTF-8. They become `ByteText`. */
+function decodeResponse<Response>(
+  codec: CallableMethod<never, Response>["response"],
+  bytes: Uint8Array,
+): Response {
+  try {
+    return codec.decode(bytes);
+  } catch (error) {
+    if (!(error instanceof WireError) || codec.read === undefined) throw error;
+    return codec.read(WireReader.lenient(bytes));
+  }
 }
 
 /** The outcome of one attempt. */
@@ -160,7 +174,7 @@ export class Connection {
     if (response === undefined) {
       return this.#failed(new RpcError(GrpcCode.internal, "the server sent no response"));
     }
-    return { kind: "answer", response: method.response.decode(response) };
+    return { kind: "answer", response: decodeResponse(method.response, response) };
   }
 
   /**

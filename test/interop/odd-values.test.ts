@@ -284,6 +284,8 @@ test.for(olderCommands())(
       "jos\\xe9",
       long,
     ]);
+    const listed = await runEtcdx(["ctl", "role", "list", `--endpoints=${cluster.endpoints[1]}`]);
+    expect([listed.status, listed.stdout.slice(0, 3)]).toEqual([0, "jos"]);
     for (const add of [AuthService.roleAdd, AuthService.userAdd])
       await expect(
         own.unary(add as typeof AuthService.roleAdd, { name: `${long}c` }),
