@@ -108,6 +108,11 @@ export const COMPACTION_QUEUE_ROWS_MAX = 524_288;
 export const COMPACTION_LAG_ROWS_MIN = 50_000;
 /** For a compaction's pressure, this many written bytes count as a further row. */
 export const COMPACTION_LAG_ROW_BYTES = KIB;
+/**
+ * Once writers have added `rowsPerKey` rows for each live key, a compaction's transaction may change `pagesPerWrite` pages
+ * for each write during the previous one, up to `pagesMax`. A threshold that followed the backlog would grow with it.
+ */
+export const COMPACTION_CATCH_UP = { rowsPerKey: 2, pagesPerWrite: 2, pagesMax: 2048 } as const;
 /** Between these shares of the quota in use, a compaction's pressure rises from 0 to 1. */
 export const COMPACTION_QUOTA_SHARES = { from: 0.5, to: 0.9 } as const;
 

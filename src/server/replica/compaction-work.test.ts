@@ -68,6 +68,7 @@ class Bench {
         get isCompacting() {
           return store.isCompacting;
         },
+        keyCount: 1,
         counters: store.counters,
         get compactRevision() {
           return store.compactRevision;
@@ -238,7 +239,7 @@ test("without requests there is no pause", async () => {
 });
 
 /** Compacts rows of which every second one stays, with commits of this duration and a transaction of puts in each. */
-async function scattered(commitMs: number, puts: number) {
+async function scattered(commitMs: number, puts: number, lagRows = 0) {
   const bench = new Bench((count) => (count % 2 === 0 ? KEY : Buffer.from(`k${count}`)));
   bench.paused.resolve();
   bench.onCommit = () => {
@@ -246,7 +247,9 @@ async function scattered(commitMs: number, puts: number) {
     bench.put(...Array.from({ length: puts }, (_, at) => Buffer.from(`new ${at}`)));
   };
   bench.compact();
-  await new Promise<void>((resolve) => bench.work.whenDone(resolve));
+  const done = new Promise<void>((resolve) => bench.work.whenDone(resolve));
+  bench.store.counters.putBytes += 1024 * lagRows;
+  await done;
   const removed = bench.removedAtCommits.filter((rows) => rows > 0);
   expect(removed.at(-1)).toBe(REVISIONS / 2 - 1);
   return { sizes: removed.map((rows, at) => rows - (removed[at - 1] ?? 0)), pauses: bench.pauses };
@@ -255,6 +258,13 @@ async function scattered(commitMs: number, puts: number) {
 test("scattered rows are removed in transactions whose size follows the disk's speed", async () => {
   expect((await scattered(1, 0)).sizes.slice(0, 4)).toEqual([64, 80, 100, 125]);
   expect((await scattered(240, 0)).sizes.slice(0, 4)).toEqual([64, 32, 16, 16]);
+});
+
+test("a compaction that is far behind outpaces the writers, however slow each commit is", async () => {
+  const sizesAt = async (lagRows: number) =>
+    (await scattered(1000, 100, lagRows)).sizes.slice(2, 4);
+  expect(await sizesAt(COMPACTION_LAG_ROWS_MIN)).toEqual([16, 16]);
+  expect(await sizesAt(2 * COMPACTION_LAG_ROWS_MIN)).toEqual([200, 200]);
 });
 
 test("transactions are followed by pauses only while there are writers", async () => {

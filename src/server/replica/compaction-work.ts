@@ -6,6 +6,7 @@ import { type Space, shareOf } from "../../base/space.ts";
 import {
   type BackgroundScheduler,
   type BackgroundWork,
+  COMPACTION_CATCH_UP,
   COMPACTION_LAG_ROW_BYTES,
   COMPACTION_LAG_ROWS_MIN,
   COMPACTION_QUOTA_SHARES,
@@ -39,6 +40,7 @@ export interface CompactionDependencies {
     | "compactRevision"
     | "removedRevision"
     | "compactionBacklog"
+    | "keyCount"
     | "counters"
   >;
   /** The use of the quota; undefined without one. */
@@ -59,6 +61,8 @@ interface Request {
   readonly writtenRows: number;
   /** The rows that writers may add until it is done. */
   readonly allowedRows: number;
+  /** The count of written rows from which on the compaction is far behind. */
+  readonly catchUpRows: number;
 }
 
 type StepOutcome = ReturnType<MvccStore["compactStep"]>;
@@ -75,6 +79,8 @@ export class CompactionWork {
   #startedMs: number | undefined;
   /** Pages that were changed since this work last committed. */
   #pages = 0;
+  /** The puts and deletes at that commit, and how many of them had arrived since the commit before it. */
+  #writes = { total: 0, arrived: 0 };
 
   constructor(dependencies: CompactionDependencies) {
     this.#dependencies = dependencies;
@@ -88,7 +94,7 @@ export class CompactionWork {
 
   /** Grows with the rows written since the oldest unfinished compaction, and with the use of the quota. */
   get pressure(): number {
-    const oldest = this.#requests.find(({ revision }) => !this.#isRemoved(revision));
+    const oldest = this.#oldest;
     if (oldest === undefined || this.#dependencies.store.isCompactionSuspended) return 0;
     const lag = (this.#writtenRows - oldest.writtenRows) / oldest.allowedRows;
     const space = this.#dependencies.space();
@@ -114,6 +120,21 @@ export class CompactionWork {
     this.wake();
   }
 
+  get #oldest(): Request | undefined {
+    return this.#requests.find(({ revision }) => !this.#isRemoved(revision));
+  }
+
+  /**
+   * With little CPU time, a commit of any size is slow, so the scheduler allows only its smallest
+   * transactions. A compaction that is far behind therefore sizes them by the writes instead.
+   */
+  get #pagesMax(): number {
+    const { pagesPerWrite, pagesMax } = COMPACTION_CATCH_UP;
+    const isFarBehind = this.#writtenRows >= (this.#oldest?.catchUpRows ?? Infinity);
+    const needed = isFarBehind ? pagesPerWrite * this.#writes.arrived : 0;
+    return Math.max(this.#work.pages, Math.min(needed, pagesMax));
+  }
+
   get #writtenRows(): number {
     const { puts, deletes, putBytes } = this.#dependencies.store.counters;
     return puts + deletes + putBytes / COMPACTION_LAG_ROW_BYTES;
@@ -126,13 +147,17 @@ export class CompactionWork {
     this.#requests = this.#requests.filter((request) => !this.#isRemoved(request.revision));
     if (this.#requests.length === 2 || !store.isCompacting) return;
     const allowedRows = Math.max(store.compactionBacklog, COMPACTION_LAG_ROWS_MIN);
-    this.#requests.push({ revision, writtenRows: this.#writtenRows, allowedRows });
+    const writtenRows = this.#writtenRows;
+    const keys = Math.max(store.keyCount, COMPACTION_LAG_ROWS_MIN);
+    const catchUpRows = writtenRows + COMPACTION_CATCH_UP.rowsPerKey * keys;
+    this.#requests.push({ revision, writtenRows, allowedRows, catchUpRows });
   }
 
   async #run(): Promise<void> {
     const { store, pace, commit, indexWritten } = this.#dependencies;
     const work = this.#work;
     work.begin();
+    this.#writes = { total: store.counters.puts + store.counters.deletes, arrived: 0 };
     while (store.isCompacting) {
       const outcome = await this.#sliceUnlessSuspended();
       if (work.isStopped) return;
@@ -145,7 +170,7 @@ export class CompactionWork {
       if (commitsBatch(waits) && !(await commit())) return;
       failpoint("compactAfterCommitBatch", () => !waits);
       if (waits) await indexWritten();
-      if (this.#pages >= work.pages && !(await this.#commitPages())) return;
+      if (this.#pages >= this.#pagesMax && !(await this.#commitPages())) return;
       const pauseMs = pace.compactionPauseMs || (isHeld ? SLICE_PAUSE_MS : 0);
       if (pauseMs > 0) await work.pause(pauseMs);
     }
@@ -178,7 +203,7 @@ export class CompactionWork {
       if (isStoreFull()) return false;
       this.#startedMs ??= clock.monotonicMs();
       const maxOperations = Math.min(COMPACTION_STEP_ROWS, left);
-      const maxPages = this.#work.pages - this.#pages;
+      const maxPages = this.#pagesMax - this.#pages;
       outcome = store.compactStep({ maxOperations, maxPages });
       left -= maxOperations;
       this.#pages += outcome.pages;
@@ -211,10 +236,12 @@ export class CompactionWork {
 
   /** Commits, and makes the pause that the scheduler asks for. False after a failure. */
   async #commitPages(): Promise<boolean> {
-    const { clock, commit } = this.#dependencies;
+    const { clock, commit, store } = this.#dependencies;
     const beganMs = clock.monotonicMs();
     if (!(await commit())) return false;
     this.#pages = 0;
+    const total = store.counters.puts + store.counters.deletes;
+    this.#writes = { total, arrived: total - this.#writes.total };
     await this.#work.wrote(clock.monotonicMs() - beganMs);
     return true;
   }
