@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { startEtcdUnit } from "../integration/docs/etcd-unit.ts";
 import { configOf } from "../integration/docs/example-cluster.ts";
 import { LONG_TIMEOUTS, Runbook } from "../integration/docs/runbook.ts";
 
@@ -14,12 +15,8 @@ export async function etcdRunbook(
   for (const machine of [1, 2, 3]) {
     const config = configOf(machine).replace(/^rejoin.*/ms, options);
     book.write(machine, "/etc/etcd.yml", config.replace("etcdx/data", "etcd"));
-    const unit = `ExecStart=${etcd} --config-file=/etc/etcd.yml\n`;
-    book.write(machine, "/etc/systemd/system/etcd.service", unit);
-    book.add(
-      "mkdir /etc/etcdx; cp *.pem *.key /etc/etcdx; systemctl start --no-block etcd",
-      machine,
-    );
+    book.add("mkdir /etc/etcdx; cp *.pem *.key /etc/etcdx", machine);
+    startEtcdUnit(book, machine, etcd);
   }
   book.add(`version() { curl -s --cacert ca.pem --cert root.pem --key root.key https://10.0.0.$1:2379/version; }
     export ETCDCTL_ENDPOINTS=https://10.0.0.1:2379 VERSION=${version}

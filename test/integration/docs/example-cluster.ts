@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { blocksOf } from "./pages.ts";
+import type { Runbook } from "./runbook.ts";
 
 const example = blocksOf("configuration.md", "The configuration file")[0]?.text ?? "";
 
@@ -9,6 +10,12 @@ export function configOf(machine: number): string {
   return example.replace(/^(?!initial-cluster:).*$/gm, (line) =>
     line.replace("n1", `n${machine}`).replace("10.0.0.1", `10.0.0.${machine}`),
   );
+}
+
+/** Installs the user and the unit of a member, as the manual says. */
+export function install(book: Runbook, machine: number, config: string): void {
+  book.write(machine, "/etc/etcdx.yml", config);
+  book.follow("running.md", "systemd", machine);
 }
 
 /** Commands that fail unless each of these members has exactly these keys. */

@@ -6,10 +6,11 @@ import { test } from "vitest";
 import { requireFreshBuild } from "../../support/harness/fresh-build.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
-import { LONG_TIMEOUTS, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
+import { canBoot, LONG_TIMEOUTS, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
 
 const options = { timeout: SCRIPT_MS_MAX + 10_000 };
-const runsAll = orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1");
+const runsAll =
+  canBoot() && orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1");
 
 async function runbook(): Promise<Runbook> {
   requireFreshBuild();
@@ -24,24 +25,28 @@ async function runbook(): Promise<Runbook> {
 
 const EXPECT_GREETING = '[ "$(etcdx ctl get greeting --print-value-only)" = hello ]';
 
-test("the printed steps lead to an authenticated put on three members", options, async () => {
-  const book = await runbook();
-  book.follow("init.md", "Create a cluster");
-  book.add(`${EXPECT_GREETING}; etcdx top --once`);
-  book.follow("init.md", "Add a client");
-  const app = "etcdx ctl --client-config=etcdx-cluster/clients/app/client.json";
-  book.add(`fails_with "permission denied" ${app} put greeting changed`);
-  if (isThorough) {
-    book.add("echo 'max-txn-ops: 77' >>/etc/etcdx.yml", 1);
-    book.follow("init.md", "Renew certificates");
-    book.add('grep -q "max-txn-ops: 77" /etc/etcdx.yml', 1);
-    book.add("cmp etcdx-cluster/n1/server.pem /etc/etcdx/server.pem", 1);
-    book.follow("init.md", "Add, remove or replace a member");
-    book.add(`[ "$(etcdx ctl member list | cut -d, -f3 | sort | xargs)" = "n1 n2 n4" ]`);
-    book.add(`etcdx ctl --endpoints=https://10.0.0.4:2379 get greeting | grep hello`);
-  }
-  await book.run();
-});
+test.runIf(canBoot())(
+  "the printed steps lead to an authenticated put on three members",
+  options,
+  async () => {
+    const book = await runbook();
+    book.follow("init.md", "Create a cluster");
+    book.add(`${EXPECT_GREETING}; etcdx top --once`);
+    book.follow("init.md", "Add a client");
+    const app = "etcdx ctl --client-config=etcdx-cluster/clients/app/client.json";
+    book.add(`fails_with "permission denied" ${app} put greeting changed`);
+    if (isThorough) {
+      book.add("echo 'max-txn-ops: 77' >>/etc/etcdx.yml", 1);
+      book.follow("init.md", "Renew certificates");
+      book.add('grep -q "max-txn-ops: 77" /etc/etcdx.yml', 1);
+      book.add("cmp etcdx-cluster/n1/server.pem /etc/etcdx/server.pem", 1);
+      book.follow("init.md", "Add, remove or replace a member");
+      book.add(`[ "$(etcdx ctl member list | cut -d, -f3 | sort | xargs)" = "n1 n2 n4" ]`);
+      book.add(`etcdx ctl --endpoints=https://10.0.0.4:2379 get greeting | grep hello`);
+    }
+    await book.run();
+  },
+);
 
 test.runIf(runsAll)("the first member of a grown cluster never bootstraps", options, async () => {
   const book = await runbook();
@@ -50,7 +55,7 @@ test.runIf(runsAll)("the first member of a grown cluster never bootstraps", opti
   book.add("etcdx init add-member n2=10.0.0.2:2379; etcdx init add-member n3=10.0.0.3:2379");
   for (const machine of [2, 3, 1]) book.add("systemctl stop etcdx", machine);
   book.add("rm -r /var/lib/etcdx; systemctl start --no-block etcdx", 1);
-  book.add('until grep -q "no running member responds" $ROOT/log; do sleep 0.1; done', 1);
+  book.add('logged etcdx "no running member responds"', 1);
   for (const machine of [2, 3]) book.add("systemctl start --no-block etcdx", machine);
   book.add(
     `until etcdx ctl endpoint health; do sleep 1; done; export ETCDCTL_ENDPOINTS=https://10.0.0.1:2379`,

@@ -9,15 +9,16 @@ import { orLeftOut } from "../../support/harness/left-out.ts";
 import { findRclone, NO_RCLONE, S3Server } from "../../support/harness/s3-server.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
-import { LONG_TIMEOUTS, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
+import { canBoot, LONG_TIMEOUTS, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
 
 const canRun =
+  canBoot() &&
   orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1") &&
   orLeftOut(findRclone() !== undefined, NO_RCLONE);
 
-/** Kills every process of a machine, as a power failure does, and removes its files. */
-const LOSE_HOST = `pid=$(cat $ROOT/pid); kill -KILL $pid $(cat /proc/$pid/task/*/children)
-  flock $ROOT/running true; rm -r $ROOT/var $ROOT/root`;
+/** Kills every process of a member, as a power failure does, and removes its files. */
+const LOSE_HOST =
+  "systemctl kill --signal=KILL etcdx; systemctl stop etcdx; rm -r /var/lib/etcdx /root/$NAME";
 
 test.runIf(canRun)(
   "new hosts get the uploaded writes, with users and leases",
@@ -35,11 +36,11 @@ test.runIf(canRun)(
       --backup-to s3://my-backups/etcd --backup-recipients ${await identityToRecipient(key)} --environment-file aws.env
     follow_printed etcdx init add-client app
     # A renewal keeps what was edited on a machine, and installs what was edited in the directory.
-    echo ROTATED=1 | tee -a $MACHINES/n1/et?/etcdx/environment etcdx-cluster/n2/environment
+    echo ROTATED=1 | tee -a $MACHINES/n1/etc/etcdx/environment etcdx-cluster/n2/environment
     echo 'max-txn-ops: 200' >>etcdx-cluster/n3/etcdx.yml
     follow_printed etcdx init renew
-    [ $(cat $MACHINES/n?/et?/etcdx/environment | grep -c ROTATED) = 2 ] || exit 1
-    grep -q max-txn-ops $MACHINES/n3/et?/etcdx.yml
+    [ $(cat $MACHINES/n?/etc/etcdx/environment | grep -c ROTATED) = 2 ] || exit 1
+    grep -q max-txn-ops $MACHINES/n3/etc/etcdx.yml
     lease=$(etcdx ctl lease grant 3600 | cut -d' ' -f2); etcdx ctl put leased v --lease=$lease
     # Each acknowledged write is noted with its revision.
     (for ((n = 1; ; n++)); do
@@ -50,16 +51,18 @@ test.runIf(canRun)(
     uploaded() { ls $bucket/archive | grep -Po '\\d+(?=-\\w+\\.seg\\.age$)' | sort -n | tail -1; }
     until [ -s written ] && ls $bucket/*.db.age && revision=$(uploaded) &&
       [ $revision -gt $(head -1 written | cut -d' ' -f2) ]; do sleep 0.5; done >/dev/null 2>&1`);
-    book.add('grep -q \'"op":"auth.enable"\' $MACHINES/n?/var/*/etcdx/audit.log');
+    book.add('grep -q \'"op":"auth.enable"\' $MACHINES/n?/var/lib/etcdx/audit.log');
     for (const machine of [1, 2, 3]) book.add(LOSE_HOST, machine);
     book.add("kill $writer $(cat /proc/$writer/task/*/children) || true");
 
     // Without a restore, members that have kept only their configuration must wait.
     for (const machine of [1, 2, 3]) book.add("systemctl start --no-block etcdx", machine);
+    for (const machine of [1, 2, 3]) book.add('logged etcdx "no running member responds"', machine);
     for (const machine of [1, 2, 3])
-      book.add('until grep -q "no running member responds" $ROOT/log; do sleep 0.1; done', machine);
-    for (const machine of [1, 2, 3])
-      book.add("systemctl stop etcdx; rm -r $ROOT/var $ROOT/etc", machine);
+      book.add(
+        "systemctl disable --now etcdx; userdel etcdx; rm -r /var/lib/etcdx /etc/etcdx* /etc/systemd/system/etcdx.service",
+        machine,
+      );
 
     book.follow("object-storage.md", "Restore to new hosts");
     book.add(`etcdx ctl get --prefix w/ --keys-only | sort >restored
@@ -71,9 +74,9 @@ test.runIf(canRun)(
 
     book.follow("object-storage.md", "Rehearse a restore");
     book.add(`etcdx ctl --client-config=trial/admin/client.json get /app/greeting | grep hello
-    until grep -q 'made a backup' $MACHINES/n4/log; do sleep 0.1; done
+    on 4 'logged etcdx "made a backup"'
     ssh root@10.0.0.4 systemctl stop etcdx
-    trial=$(cat $MACHINES/n4/var/*/etcdx/data/member/history)
+    trial=$(cat $MACHINES/n4/var/lib/etcdx/data/member/history)
     [ -z "$(find $bucket -name "*$trial*")" ] || exit 1`);
     await book.run();
   },

@@ -1,75 +1,66 @@
 # SPDX-License-Identifier: Apache-2.0
-# Stand-ins for the administration commands in the manual's procedures. A machine is the directory
-# $MACHINES/n<number>; $ROOT is the one on which a command runs.
+#
+# The machines of the manual's procedures. Each runs systemd, with the root $MACHINES/n<number>, in a
+# cgroup below $CGROUP. It boots at its first command.
 
-set -E
-trap 'echo "failed: $BASH_COMMAND" >&2' ERR
+REPORT_FAILURES='set -E; trap '\''echo "failed: $BASH_COMMAND" >&2'\'' ERR'
+eval "$REPORT_FAILURES"
+umask 022
 
-CHECKOUT=${BASH_SOURCE[0]%/test/integration/docs/*}
-
-chown() { :; }
-
-# scp FILE... root@ADDRESS:DIRECTORY, where the address ends in the machine's number.
-scp() {
-  if [ "$1" = -r ]; then
-    copy_directory "$@"
-    return
-  fi
-  local target=${*: -1}
-  local host=${target%%:*}
-  cp "${@:1:$#-1}" "$MACHINES/n${host##*.}${target#*:}"
+# enter NUMBER COMMAND...: runs a program on a machine, and fails if that is not running.
+enter() {
+  local pid
+  read -r pid <"$CGROUP/n$1/init.scope/cgroup.procs" &&
+    nsenter --target "$pid" --mount --pid --ipc --uts env PATH=/opt/etcdx/bin:/usr/sbin:/usr/bin HOME=/root "${@:2}"
 }
 
-# Like Type=notify, a start returns when the member is ready. The process holds $ROOT/running.
-systemctl() {
-  local unit=$ROOT/etc/systemd/system/${*: -1}.service command
-  if [[ $1 =~ ^(stop|restart|disable)$ ]] && ! flock --nonblock "$ROOT/running" true; then
-    kill "$(cat "$ROOT/pid")"
-    flock "$ROOT/running" true
-  fi
-  [[ $1 =~ ^(start|restart|enable)$ ]] || return 0
-  flock --nonblock "$ROOT/running" true || return 0
-  command=$(shopt -s nullglob && sed -n 's/^ExecStart=//p' "$unit" "$unit".d/*.conf | tail -1)
-  : >"$ROOT/log"
+boot() {
+  [ ! -d "$CGROUP/n$1" ] || return 0
+  mkdir -p "$CGROUP/n$1" "$MACHINES/n$1"
+  # The inner subshell keeps the machine out of the script's jobs.
   (
-    set -a
-    [ ! -e "$ROOT/etc/etcdx/environment" ] || . "$ROOT/etc/etcdx/environment"
-    [[ $unit != *observer* ]] || { . "$ROOT/etc/etcdx/observer.env" && command=${command/'${PEER_URL}'/$PEER_URL}; }
-    flock 9 && { $command >>"$ROOT/log" 2>&1 & echo $! >"$ROOT/pid"; }
-  ) 9>"$ROOT/running"
-  [[ $* != *--no-block* ]] || return 0
-  until grep -q "ready to serve client requests" "$ROOT/log"; do
-    if flock --nonblock "$ROOT/running" true; then return 1; fi
-    sleep 0.1
-  done 2>/dev/null
+    unshare --mount --pid --ipc --uts --fork --kill-child \
+      sh -c 'echo 0 >"$0/cgroup.procs" && exec unshare --cgroup "$@"' "$CGROUP/n$1" \
+      bash "$CHECKOUT/test/integration/docs/boot.sh" "$MACHINES/n$1" </dev/null >&2 &
+    until enter "$1" systemctl is-active multi-user.target &>/dev/null; do
+      kill -0 $! || exit 1
+      sleep 0.1
+    done
+  )
 }
 
-# The stand-ins below run a script that `etcdx init` wrote, under sh, with the paths of a machine.
-useradd() { :; }
-chgrp() { :; }
+# on NUMBER SCRIPT: runs commands on a machine, with this shell's functions, variables and directory.
+on() {
+  boot "$1"
+  enter "$1" env --chdir="$PWD" bash -e -o pipefail -c "$(
+    for each in $(compgen -v | grep -vxFe "$INHERITED" | grep -vxE 'BASH.*|FUNCNAME|PIPESTATUS'); do declare -p "$each"; done
+    declare -f
+  ); $REPORT_FAILURES; $2"
+}
 
-# copy_directory -r DIRECTORY root@ADDRESS:
-copy_directory() {
-  local host=${3%:}
+# ssh root@ADDRESS COMMAND..., where the address ends in the machine's number.
+ssh() {
+  boot "${1##*.}"
+  enter "${1##*.}" env -i --chdir=/root PATH=/opt/etcdx/bin:/usr/sbin:/usr/bin HOME=/root sh -c "${*:2}"
+}
+
+# scp [-r] FILE... root@ADDRESS:[DIRECTORY]
+scp() {
+  local target=${*: -1}
+  local host=${target%%:*} directory=${target#*:}
   local root=$MACHINES/n${host##*.}
-  mkdir -p "$root/root" "$root/etc"
-  cp -r "$2" "$root/root/"
-  sed -i -E "s#/etc/|/var/lib/#$root&#g; s#/opt/etcdx/#$CHECKOUT/#g" \
-    "$root/root/${2##*/}"/{etcdx.yml,etcdx.service,install.sh}
+  mkdir -p "$root/root"
+  cp "${@:1:$#-1}" "$root${directory:-/root}"
   # On a busy machine, an election would fail the write that it interrupts.
-  echo 'election-timeout: 8000' >>"$root/root/${2##*/}/etcdx.yml"
+  [ "$1" != -r ] || echo 'election-timeout: 8000' >>"$root/root/${2##*/}/etcdx.yml"
 }
 
-# ssh root@ADDRESS COMMAND...
-ssh() (
-  export ROOT=$MACHINES/n${1##*.} PATH=$MACHINES/bin:$PATH
-  mkdir -p "$MACHINES/bin"
-  for name in systemctl useradd chgrp chown; do
-    printf '#!/bin/bash\n. "%s"\n%s "$@"\n' "${BASH_SOURCE[0]}" $name >"$MACHINES/bin/$name"
-    chmod +x "$MACHINES/bin/$name"
+# logged UNIT TEXT: on a machine, waits until the unit's current process has logged the text.
+logged() {
+  until journalctl "_SYSTEMD_INVOCATION_ID=$(systemctl show --value -p InvocationID "$1")" | grep -F "$2" >/dev/null; do
+    sleep 0.2
   done
-  cd "$ROOT/root" && sh -c "${*:2}"
-)
+}
 
 # Runs a command, and then the commands that it printed, which are indented by four spaces.
 follow_printed() {
@@ -77,3 +68,12 @@ follow_printed() {
   cat printed
   eval "$(sed -n 's/^    //p' printed)"
 }
+
+save_journals() {
+  for number in 1 2 3 4; do
+    enter $number journalctl --lines=25 2>/dev/null | cut -c -400 || true
+  done >"$MACHINES/journals"
+}
+trap save_journals EXIT
+
+INHERITED=$(compgen -v)

@@ -10,19 +10,14 @@ import { metricTable } from "../../../src/server/observe/metric-table.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { genuineCommand, olderCommands } from "../../support/harness/server-command.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
-import { configOf, expectKeys } from "./example-cluster.ts";
+import { startEtcdUnit } from "./etcd-unit.ts";
+import { configOf, expectKeys, install } from "./example-cluster.ts";
 import { blocksOf, root } from "./pages.ts";
-import { Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
+import { canBoot, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
 
 const options = { timeout: SCRIPT_MS_MAX + 10_000 };
-const runsAll = orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1");
-
-function install(book: Runbook, machine: number, config: string): void {
-  const unit = readFileSync(join(root, "deploy/etcdx.service"), "utf8");
-  book.write(machine, "/etc/systemd/system/etcdx.service", unit);
-  book.write(machine, "/etc/etcdx.yml", config);
-  book.add("mkdir -p /etc/etcdx /var/lib/etcdx", machine);
-}
+const runsAll =
+  canBoot() && orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1");
 
 async function tlsCluster(settings = ""): Promise<Runbook> {
   const book = await Runbook.create();
@@ -37,7 +32,7 @@ function loseDisk(book: Runbook, machine: number): void {
   book.add("systemctl stop etcdx; rm -r /var/lib/etcdx/data", machine);
 }
 
-test("a cluster with TLS is set up and restarted", options, async () => {
+test.runIf(canBoot())("a cluster with TLS is set up and restarted", options, async () => {
   const book = await tlsCluster();
   if (isThorough) book.follow("clusters.md", "Rolling restart and rolling upgrade");
   book.add(expectKeys("https", "a"));
@@ -80,7 +75,7 @@ test.runIf(runsAll)("a prefix, then the cluster, returns to a revision", options
   book.follow(page, "Undo a mistake under a prefix");
   book.add(`etcdx ctl put lost 1\n${expectKeys("https", "/app/db /app/flag a lost")}`);
   for (const machine of [1, 2, 3])
-    book.add(`cp -r $MACHINES/n1/var/*/etcdx/backups /var/lib/etcdx/recovery`, machine);
+    book.add(`cp -r $MACHINES/n1/var/lib/etcdx/backups /var/lib/etcdx/recovery`, machine);
   book.follow("backup.md", "Restore a cluster", 1, [1, 2]);
   book.follow(page, "Restore a cluster to a point in time");
   book.follow("backup.md", "Restore a cluster", 1, [3]);
@@ -112,9 +107,7 @@ for (const { release, members, storage } of migrations) {
       const plain = configOf(machine).replace(/^client-transport.*/ms, "");
       const config = plain.replaceAll("https", "http").replace("etcdx/data", "etcd");
       book.write(machine, "/etc/etcd.yml", config);
-      const unit = `ExecStart=${etcd?.words[0]} --config-file=/etc/etcd.yml\n`;
-      book.write(machine, "/etc/systemd/system/etcd.service", unit);
-      book.add("systemctl start --no-block etcd", machine);
+      startEtcdUnit(book, machine, etcd?.words[0] ?? "");
     }
     book.add(`export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379 VERSION=${storage}`);
     book.add("until etcdx ctl endpoint health --cluster; do sleep 1; done; etcdx ctl put a 1");

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { spawn } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
+import { basename, delimiter, dirname, join } from "node:path";
 import { expect } from "vitest";
 import { freePort, freeSeries } from "../../support/harness/free-port.ts";
+import { orLeftOut } from "../../support/harness/left-out.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { blocksOf, root } from "./pages.ts";
 
@@ -14,12 +15,26 @@ import { blocksOf, root } from "./pages.ts";
 export const SCRIPT_MS_MAX = 10 * 60_000;
 /** For scripts in which no command is meant to time out. */
 export const LONG_TIMEOUTS = "export ETCDCTL_DIAL_TIMEOUT=30s ETCDCTL_COMMAND_TIMEOUT=30s";
-const MACHINES = [1, 2, 3, 4];
+/** The mount point of cgroup v2, alone or beside v1. */
+const CGROUPS = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified"].find((path) =>
+  existsSync(`${path}/cgroup.controllers`),
+);
+
+const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, "utf8") : "");
+
+/** For `test.runIf`. */
+export function canBoot(): boolean {
+  const probe = ["--mount", "--pid", "--cgroup", "--fork", "test", "-w", CGROUPS ?? ""];
+  return orLeftOut(
+    existsSync("/lib/systemd/systemd") && spawnSync("unshare", probe).status === 0,
+    "the manual's machines need root, the package systemd, and a writable mount of cgroup v2",
+  );
+}
 
 /**
  * One script made of procedures of the manual. A block marked `sh on=n2` runs on that machine,
  * `on=each` on the first three, `on=member` on the one given, and others on the workstation. A `text`
- * block is expected output. Each machine is a directory and a loopback address.
+ * block is expected output. Each machine has a loopback address, and runs systemd: see `machine.sh`.
  */
 export class Runbook {
   readonly #directory = tempDir();
@@ -40,18 +55,18 @@ export class Runbook {
 
   /** Writes a file that the manual lists as a precondition. */
   write(machine: number, path: string, text: string): void {
-    const file = join(this.#rootOf(machine), path);
+    const file = join(this.#directory, `machines/n${machine}`, path);
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, this.#localized(text, machine));
+    writeFileSync(file, this.#localized(text));
   }
 
   /** Adds commands, for the workstation unless a machine is given. */
   add(text: string, machine?: number): void {
-    const script = this.#localized(text, machine);
+    const script = this.#localized(text);
     if (machine === undefined) this.#lines.push(script);
     else {
-      const variables = `ROOT=${this.#rootOf(machine)} NAME=n${machine} IP=${this.#network}${machine}`;
-      this.#lines.push(`(\n${variables}\n${script}\n)`);
+      const variables = `NAME=n${machine} IP=${this.#network}${machine}`;
+      this.#lines.push(`on ${machine} '${variables}\n${script.replaceAll("'", "'\\''")}'`);
     }
   }
 
@@ -66,46 +81,39 @@ export class Runbook {
     }
   }
 
-  async run(): Promise<void> {
-    const [cwd, output] = [tempDir(), join(this.#directory, "output")];
+  /** Returns what the script has printed. */
+  async run(timeout = SCRIPT_MS_MAX): Promise<string> {
+    const [cwd, MACHINES] = [this.#directory, join(this.#directory, "machines")];
+    const [output, journals] = [join(MACHINES, "output"), join(MACHINES, "journals")];
+    const CGROUP = `${CGROUPS}/${basename(cwd)}`;
     const PATH = [join(root, "bin"), process.env["PATH"]].join(delimiter);
-    const file = openSync(output, "w");
+    mkdirSync(MACHINES, { recursive: true });
+    mkdirSync(CGROUP);
+    const file = openSync(output, "a");
     const child = spawn("bash", ["-e", "-o", "pipefail", "-c", this.#lines.join("\n")], {
       cwd,
-      env: { ...process.env, PATH, MACHINES: this.#directory },
+      env: { ...process.env, PATH, MACHINES, CGROUP, CHECKOUT: root },
       stdio: ["ignore", file, file],
       detached: true,
-      timeout: SCRIPT_MS_MAX,
+      timeout,
     });
     const [status] = await once(child, "exit");
     try {
       if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
     } catch {
-      // No member was left.
+      // No machine was left.
     }
-    const printed = readFileSync(output, "utf8");
-    expect(status, `${this.#serverLogs()}\n${printed.slice(-4000)}`).toBe(0);
+    await expect.poll(() => textOf(`${CGROUP}/cgroup.events`)).toContain("populated 0");
+    execFileSync("find", [CGROUP, "-type", "d", "-delete"]);
+    const printed = textOf(output);
+    expect(status, `${textOf(journals)}\n${printed.slice(-4000)}`).toBe(0);
     for (const text of this.#expected) expect(printed).toContain(text.replace(/….*/s, ""));
+    return printed;
   }
 
-  #serverLogs(): string {
-    return MACHINES.map((machine) => join(this.#rootOf(machine), "log"))
-      .filter((path) => existsSync(path))
-      .map((path) => `${path}:\n${readFileSync(path, "utf8").slice(-1500)}`)
-      .join("\n");
-  }
-
-  #rootOf(machine: number): string {
-    return join(this.#directory, `n${machine}`);
-  }
-
-  #localized(text: string, machine?: number): string {
-    const base = machine === undefined ? "" : this.#rootOf(machine);
+  #localized(text: string): string {
     return text
       .replace(/:23(79|80|81)\b/g, (_, end) => `:${this.#ports[Number(end) - 79]}`)
-      .replaceAll("10.0.0.", this.#network)
-      .replace(/\/(?:etc|var\/lib)\/|(?<!:)\/var\/tmp\/|\/opt\/etcdx\//g, (path) =>
-        path === "/opt/etcdx/" ? `${root}/` : base + path,
-      );
+      .replaceAll("10.0.0.", this.#network);
   }
 }

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { configOf } from "../../integration/docs/example-cluster.ts";
 import { blocksOf, root } from "../../integration/docs/pages.ts";
-import { SCRIPT_MS_MAX } from "../../integration/docs/runbook.ts";
+import { canBoot, SCRIPT_MS_MAX } from "../../integration/docs/runbook.ts";
 import { etcdRunbook } from "../etcd-runbook.ts";
 import { RELEASES } from "./observed-cluster.ts";
 
@@ -24,7 +24,7 @@ expect_values() {
   done
 }`;
 
-test.each(RELEASES)(
+test.runIf(canBoot()).each(RELEASES)(
   "the procedures work beside $name",
   { timeout: SCRIPT_MS_MAX + 10_000 },
   async ({ name, words }) => {
@@ -38,10 +38,6 @@ test.each(RELEASES)(
     book.add(
       `${/^for i in 1 2 3.*^done/ms.exec(certificates?.text ?? "")?.[0].replace("1 2 3", "4")}${CHECKS}`,
     );
-    // These repeat the shipped units with the paths of the test.
-    for (const each of ["etcdx", "etcdx-observer"])
-      book.write(4, `/etc/systemd/system/${each}.service.d/paths.conf`, unit(each));
-    for (const machine of [1, 2, 3]) book.add("mkdir -p /var/tmp/", machine);
     book.add("mkdir /etc/etcdx; cp *.pem *.key /etc/etcdx", 4);
     book.follow(PAGE, "Start it", 4, [0, 3]);
     book.add(`if curl -s --cacert ca.pem https://10.0.0.4:2379/metrics; then exit 1; fi
