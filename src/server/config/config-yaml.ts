@@ -28,7 +28,7 @@ export interface ConfigYaml {
 const octal: ScalarTag = {
   tag: "tag:yaml.org,2002:int",
   default: true,
-  test: /^-?0o[0-7_]+$/,
+  test: /^-?0o_*[0-7][0-7_]*$/,
   resolve: (text) => {
     const value = BigInt(text.replaceAll("_", "").replace("-", ""));
     return text.startsWith("-") ? -value : value;
@@ -46,6 +46,14 @@ const binary: ScalarTag = {
   },
 };
 
+/** The package's patterns for numbers also match texts such as `e1`, `.` and `0x_`, which are strings for etcd. */
+function withDigit(tag: Tags[number]): Tags[number] {
+  if (typeof tag === "string" || tag.collection || !tag.test || !/:(int|float)$/.test(tag.tag))
+    return tag;
+  const noNumber = String.raw`^(?![-+]?(?:[._]*(?:[eE]|$)|0[xb]_*$)|\._)`;
+  return { ...tag, test: new RegExp(`${noNumber}(?:${tag.test.source})`) };
+}
+
 /** Reads YAML, of which JSON is a part, in UTF-8, or in UTF-16 where a byte order mark says so. */
 export function parseConfigYaml(given: string | Uint8Array): ConfigYaml {
   // Editors of long ago end lines with a carriage return alone, which is a line break in YAML.
@@ -59,11 +67,13 @@ export function parseConfigYaml(given: string | Uint8Array): ConfigYaml {
     customTags: (tags: Tags) => [
       octal,
       binary,
-      ...tags.filter(
-        (tag) =>
-          typeof tag === "string" ||
-          !/timestamp|binary|TIME/.test(`${tag.tag} ${"format" in tag ? tag.format : ""}`),
-      ),
+      ...tags
+        .filter(
+          (tag) =>
+            typeof tag === "string" ||
+            !/timestamp|binary|TIME/.test(`${tag.tag} ${"format" in tag ? tag.format : ""}`),
+        )
+        .map(withDigit),
     ],
   });
   const document = Array.isArray(documents) ? documents[0] : undefined;

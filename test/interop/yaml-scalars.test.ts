@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { parseConfigYaml } from "../../src/server/config/config-yaml.ts";
+import { genuineCommand } from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
+
+const LETTERS = [..."018eExbo._+-"];
+const textsOf = (length: number): string[] =>
+  length === 0 ? [""] : textsOf(length - 1).flatMap((text) => LETTERS.map((each) => text + each));
+
+function ours(text: string): unknown {
+  try {
+    return parseConfigYaml(text).root;
+  } catch (error) {
+    return String(error);
+  }
+}
+
+test("each short text that is a string for etcd is that string here", () => {
+  const texts = [1, 2, 3, 4].flatMap(textsOf).filter((text) => !/^(-|---|\.\.\.)$/.test(text));
+  const file = join(tempDir(), "etcd.yml");
+  // etcd names the type that it has found instead of a boolean, and exits.
+  const isEtcdString = (text: string): boolean => {
+    writeFileSync(file, `enable-pprof: ${text}\nlisten-peer-urls: invalid\n`);
+    const { output } = spawnSync(genuineCommand()?.words[0] ?? "", [`--config-file=${file}`]);
+    return output.join().includes("cannot unmarshal string");
+  };
+  expect(["e1", "1e1"].map(isEtcdString)).toEqual([true, false]);
+  // One text of each shape is enough, since each costs a process.
+  const shape = (text: string) =>
+    text
+      .replace(/(?<!^[-+]?)0|[18]/g, "1")
+      .replace(/-/g, "+")
+      .toLowerCase();
+  const others = new Map(
+    texts.filter((text) => ours(text) !== text).map((text) => [shape(text), text]),
+  );
+  expect([...others.values()].filter(isEtcdString)).toEqual([]);
+});
