@@ -95,6 +95,7 @@ export class ClusterState {
       certificates: [],
       auth: undefined,
       scan: undefined,
+      blockedTransfers: undefined,
     };
   }
 

@@ -17,4 +17,5 @@ export {
   roleOf,
 } from "./member-state.ts";
 export { type Metrics, parseMetrics, slowestWithin } from "./metrics.ts";
+export { MetricsReader } from "./metrics-reader.ts";
 export { Poll } from "./poll.ts";

@@ -187,6 +187,9 @@ function listsIn(lines: readonly string[]) {
       const limitBytes = limits.get(label("prefix"));
       return limitBytes === undefined ? [] : { prefix: label("prefix"), usedBytes, limitBytes };
     }),
+    snapshotReceivers: series("etcd_network_snapshot_send_inflights_total").flatMap((each) =>
+      each.value > 0 ? each.label("To") : [],
+    ),
     receivedBytes: new Map(
       series("etcd_network_peer_received_bytes_total")
         .map((each) => [each.label("From"), each.value] as const)

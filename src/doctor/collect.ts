@@ -12,6 +12,7 @@ import {
   type ClusterLoad,
   ClusterState,
   isObserver,
+  MetricsReader,
   Poll,
   readAuthFacts,
   readClusterLoad,
@@ -62,7 +63,8 @@ export async function collectFacts(
     const readsOf = new Map(reads);
     const members = facts.members.map((member) => ({ ...member, reads: readsOf.get(member.id) }));
     const auth = await authFacts(members, poll);
-    return { ...facts, members, auth, certificates, load: loadFacts(load) };
+    const blockedTransfers = await readBlockedTransfers(facts, options, metricsEndpoints);
+    return { ...facts, blockedTransfers, members, auth, certificates, load: loadFacts(load) };
   } finally {
     poll.close();
   }
@@ -76,6 +78,25 @@ async function authFacts(members: readonly MemberFacts[], poll: Poll): Promise<F
   const client = serving && poll.clientOf(BigInt(`0x${serving.id}`));
   const deadlineMs = Date.now() + ROLES_MS;
   return client && readAuthFacts((method, request) => client.call(method, request, { deadlineMs }));
+}
+
+/** An etcd whose defragmentation waits for a Raft snapshot serves no status and no login, but still its metrics. */
+async function readBlockedTransfers(
+  { endpoints = [], members }: Facts,
+  { tls }: ClientOptions,
+  metricsEndpoints: readonly string[],
+): Promise<Facts["blockedTransfers"]> {
+  const silent = endpoints.flatMap(({ url, failure }) => (failure === "timeout" ? url : []));
+  if (silent.length === 0) return undefined;
+  const reader = new MetricsReader(tls);
+  const all = await Promise.all([...silent, ...metricsEndpoints].map((url) => reader.read(url)));
+  reader.close();
+  const byId = new Map(all.map((metrics) => [metrics?.memberId?.toString(16), metrics]));
+  return [...byId].flatMap(([from, metrics]) => {
+    const isUp = members.some(({ id, state }) => id === from && state === "up");
+    if (!from || isUp || !metrics?.isCopying || metrics.isEtcdx) return [];
+    return (metrics.snapshotReceivers ?? []).map((to) => ({ from, to }));
+  });
 }
 
 function loadFacts({ clients, cost: total, problems }: ClusterLoad): Facts["load"] {

@@ -34,6 +34,9 @@ const LEADER_CHANGE_EVERY_MS = 3_600_000;
 const memberOf = ({ members }: Facts, id: string | undefined): MemberFacts | undefined =>
   members.find((member) => member.id === id);
 const isUnreachable = ({ state }: MemberFacts): boolean => state === "unreachable";
+/** Such a member runs, so the advice for a lost member would do harm. The check `transfers` reports it. */
+const isBlocked = ({ blockedTransfers = [] }: Facts, { id }: MemberFacts): boolean =>
+  blockedTransfers.some(({ from }) => from === id);
 const statusAt = (urls: readonly string[]): string =>
   `etcdx ctl endpoint status -w table --endpoints=${shellWord(urls.join())}`;
 
@@ -177,6 +180,8 @@ export const givenEndpoints: Rule = (facts) =>
 export const quorum: Rule = (facts) => {
   const voters = votersOf(facts);
   const missing = voters.filter(isMissing);
+  if (missing.length > 0 && missing.every((member) => isBlocked(facts, member)))
+    return unknown(`no status from ${namesOf(missing)}`);
   const count = `${voters.length - missing.length} of ${voters.length} voters run`;
   if (spareVoters(facts) < 0) {
     return {
@@ -207,6 +212,7 @@ export const members: Rule = (facts) =>
   facts.members.map((member): Outcome => {
     const { name, state, problem, peerUrl, clientUrls = [] } = member;
     const remove = `etcdx ctl member remove ${shellWord(member.id)}`;
+    if (isBlocked(facts, member)) return unknown(`no status from ${name}`);
     if (state === "unstarted") {
       return {
         severity: "warning",

@@ -17,6 +17,7 @@ import {
 } from "./finding.ts";
 import { migration } from "./migration.ts";
 import { mixedCluster, twoAlarms } from "./mixed-cluster.ts";
+import { blockedJoins, hungTransfers } from "./observer-incidents.ts";
 import { observers, observes, withoutObservers } from "./observers.ts";
 import { withRedirect } from "./redirect.ts";
 import * as speed from "./speed.ts";
@@ -82,9 +83,10 @@ const worst = (statuses: readonly string[]): Status =>
   (["critical", "warning", "unknown"] as const).find((each) => statuses.includes(each)) ?? "ok";
 
 function outcomesOf(check: string, rules: readonly Rule[], facts: Facts): Outcome[] {
-  // An expired certificate can be the reason why no member responds.
-  if (facts.problem !== "" && !(check === "certificates" && facts.certificates.length > 0))
-    return [unknown(facts.problem)];
+  // These two can be the reason why no member responds.
+  const mayExplain =
+    check === "transfers" || (check === "certificates" && facts.certificates.length > 0);
+  if (facts.problem !== "" && !mayExplain) return [unknown(facts.problem)];
   const outcomes = rules.flatMap((rule) => rule(facts));
   return outcomes.length > 0 ? outcomes : [unknown("there was nothing to examine")];
 }
@@ -124,9 +126,13 @@ function addressed(finding: Finding, facts: Facts): Finding {
 export function diagnose(all: Facts): Diagnosis {
   const facts = withoutObservers(all);
   const isObserved = all.members.some((member) => observes(member, all));
-  const chosen = isObserved ? { observer: [() => observers(all)], ...CHECKS } : CHECKS;
+  const chosen = isObserved
+    ? { observer: [() => blockedJoins(all), () => observers(all)], ...CHECKS }
+    : CHECKS;
+  const hung = hungTransfers(all);
+  const transfers = hung.length > 0 && { transfers: [() => hung] };
   const findings: (Finding & { check: string })[] = [];
-  const checks = Object.entries(chosen).map(([check, rules]): CheckResult => {
+  const checks = Object.entries({ ...transfers, ...chosen }).map(([check, rules]): CheckResult => {
     const outcomes = outcomesOf(check, rules, check === "migration" ? all : facts);
     const found = outcomes.filter(isFinding);
     // Scripts find different hashes under `alarms`, so they are listed there, and only once.

@@ -64,6 +64,8 @@ const metrics = object({
   clockAheadMs: maybe,
   /** The IDs of the members to which it is connected. */
   peers: optional(texts),
+  /** The IDs of the members to which it is sending a Raft snapshot. */
+  snapshotReceivers: optional(texts),
   stallMs: maybe,
   /** Why it sends its clients to other members, while it does. */
   redirectReason: optional(text),
@@ -187,6 +189,8 @@ export const factsShape = object({
   /** All alarms, also those of ID 0 and of removed members. Release 0.4.0 has only `members[].alarms`. */
   alarms: optional(list(object({ memberId: text, name: text }), LONG_ITEMS_MAX)),
   members: list(member, MEMBERS_MAX),
+  /** Raft snapshots, by member IDs, whose sender is defragmenting and gives no status. */
+  blockedTransfers: optional(list(object({ from: text, to: text }), ITEMS_MAX)),
   /** The names of the members whose data differs; absent if that was not compared. */
   diverged: optional(texts),
   /** Why not all members that respond were compared by hash; empty if they were. */

@@ -95,8 +95,7 @@ function down({ id }: MemberFacts, facts: Facts): Finding {
     ...STEPS,
     severity: "warning",
     summary: "is an observer that is down",
-    evidence:
-      "no member reports a connection to it, so it saves no backups; clients are not affected",
+    evidence: "no member reports a connection to it, so it saves no backups",
     advice: "The observer is down: start it. Its peer URL:",
     remedy: ifCommits(
       facts,
