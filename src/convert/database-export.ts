@@ -4,7 +4,7 @@ import { invariant } from "../base/invariant.ts";
 import type { PinnedView } from "../core/backend/index.ts";
 import { BoltWriter, type FinishedBolt } from "../core/bolt/index.ts";
 import { DatabaseWriter } from "../core/etcd-db/index.ts";
-import { letOthersIn } from "../platform/thread-priority.ts";
+import { letOthersIn } from "../platform/let-others-in.ts";
 import { exportSteps } from "./export-rows.ts";
 
 type View = Pick<PinnedView, "scan">;

@@ -6,8 +6,8 @@
 import { invariant } from "../base/invariant.ts";
 import { PageSnapshot, type SharedState, sharedView } from "../core/backend/index.ts";
 import { transferring } from "../platform/call-channel.ts";
+import { letOthersIn } from "../platform/let-others-in.ts";
 import { createSha256 } from "../platform/sha256.ts";
-import { letOthersIn, yieldToOtherThreads } from "../platform/thread-priority.ts";
 import { serveParentThread } from "../platform/worker-thread.ts";
 import { DatabaseExport } from "./database-export.ts";
 import { revisionOf, snapshotOf } from "./exported-snapshot.ts";
@@ -106,5 +106,4 @@ export interface ExportParent {
 const calls = { start, next };
 export type ExportCalls = typeof calls;
 
-yieldToOtherThreads();
 const parent = serveParentThread<ExportParent>(calls);

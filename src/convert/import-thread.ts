@@ -13,7 +13,6 @@ import { encodeConfState } from "../core/replica/index.ts";
 import { decodeMembershipV2 } from "../core/snap/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { systemClock } from "../platform/system-clock.ts";
-import { yieldToOtherThreads } from "../platform/thread-priority.ts";
 import { serveParentThread } from "../platform/worker-thread.ts";
 import { databaseSnapshot, hasMembership, type SentSnapshot } from "./database-snapshot.ts";
 import { importRows } from "./import-rows.ts";
@@ -66,5 +65,4 @@ async function addMembership(directory: string, dump: Uint8Array): Promise<void>
 const calls = { importStore };
 export type ImportCalls = typeof calls;
 
-yieldToOtherThreads();
 serveParentThread(calls);

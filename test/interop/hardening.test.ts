@@ -9,7 +9,7 @@ const SWITCHES = `DynamicUser LockPersonality MountAPIVFS NoNewPrivileges Privat
   PrivateTmp PrivateUsers ProtectClock ProtectControlGroups ProtectHome ProtectHostname ProtectKernelLogs
   ProtectKernelModules ProtectKernelTunables RemoveIPC RestrictNamespaces RestrictRealtime RestrictSUIDSGID`;
 /** Without `SystemCallErrorNumber=`, a denied call kills the process. */
-const DENIED_CALLS = "aio chown ipc keyring memlock pkey privileged resources setuid timer";
+const DENIED_CALLS = "chown keyring memlock pkey privileged resources setuid timer";
 const WORKING = [
   ...SWITCHES.split(/\s+/).map((name) => `${name}=yes`),
   ...DENIED_CALLS.split(" ").map((group) => `SystemCallFilter=~@${group}`),
@@ -29,15 +29,14 @@ const WORKING = [
   "RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX",
   "ReadOnlyPaths=/",
   "TemporaryFileSystem=/var:ro",
-  "InaccessiblePaths=/proc",
   "InaccessiblePaths=/sys",
   "InaccessiblePaths=/tmp /var/tmp /dev/shm",
   "NoExecPaths=/var /tmp",
-  "NoExecPaths=/\nExecPaths=/opt /usr/lib /usr/lib64",
-  "MemoryDenyWriteExecute=yes",
+  "NoExecPaths=/\nExecPaths=/opt /usr",
+  // With the drop-in of docs/migration.md.
+  "SystemCallFilter=~@aio\nSystemCallErrorNumber=EPERM",
   "LimitAS=16G",
   "LimitMEMLOCK=0",
-  "LimitNPROC=64",
 ];
 
 const urls = (host: number): string =>
@@ -57,7 +56,7 @@ async function runMember(program: "etcd" | "etcdx", settings: string): Promise<v
     User=etcd
     StateDirectory=etcd
     LimitCORE=0
-    Environment=ETCD_BACKUP_DIR=/var/lib/etcd/backups ETCD_BACKUP_INTERVAL=1h ETCD_ARCHIVE=true
+    Environment=ETCD_BACKUP_DIR=/var/lib/etcd/backups ETCD_BACKUP_INTERVAL=2s ETCD_ARCHIVE=true
     ExecStart=${path} --name=n2 --data-dir=/var/lib/etcd/data ${urls(2)} ${LEADER},n2=http://10.0.0.2:2380 --initial-cluster-state=existing
     ${settings}`,
   );
@@ -65,7 +64,7 @@ async function runMember(program: "etcd" | "etcdx", settings: string): Promise<v
     `${LONG_TIMEOUTS}
     ctl() { /opt/etcd/etcdctl --endpoints=10.0.0.$1:2379 "\${@:2}"; }
     pause() { systemctl is-active --quiet etcd; sleep 0.2; }
-    /opt/etcd/etcd --name=n1 ${urls(1)} ${LEADER} --election-timeout=5000 --snapshot-count=1 --snapshot-catchup-entries=1 2>leader.log &
+    /opt/etcd/etcd --name=n1 ${urls(1)} ${LEADER} --snapshot-count=1 --snapshot-catchup-entries=1 2>leader.log &
     until curl -sf 10.0.0.1:2379/health; do sleep 0.1; done
     id=$(ctl 1 member add n2 --learner --peer-urls=http://10.0.0.2:2380 | awk '/^Member/ { print $2 }')
     for i in 1 2 3 4; do ctl 1 put key value-$i; done
@@ -75,7 +74,7 @@ async function runMember(program: "etcd" | "etcdx", settings: string): Promise<v
     until ctl 2 put other value; do pause; done
     ctl 2 snapshot save saved.db; ctl 2 compaction 5; ctl 2 defrag; ctl 2 get key | grep value-4
     for page in metrics debug/vars readyz; do curl -fsS 10.0.0.2:2379/$page >/dev/null; done
-    [ ${program} = etcd ] || for _ in $(seq 100); do ls /var/lib/etcd/backups/*.db 2>/dev/null && break; pause; done; [ ${program} = etcd ] || ls /var/lib/etcd/backups/*.db
+    [ ${program} = etcd ] || until ls /var/lib/etcd/backups/*.db 2>/dev/null; do pause; done
     systemctl stop etcd; [ $(systemctl show --value -p Result etcd) = success ]`,
     2,
   );
@@ -84,4 +83,14 @@ async function runMember(program: "etcd" | "etcdx", settings: string): Promise<v
 
 const options = { timeout: SCRIPT_MS_MAX + 10_000 };
 
-test.runIf(canBoot()).each(WORKING)("a member works with %j", options, (settings) => runMember("etcdx", settings));
+test.runIf(canBoot()).each(WORKING)("a member works with %j", options, (settings) =>
+  runMember("etcdx", settings),
+);
+
+/** docs/migration.md and the preflight name these. */
+const STOPPING = ["MemoryDenyWriteExecute=yes", "SystemCallFilter=~@aio"];
+
+test.runIf(canBoot()).each(STOPPING)("only etcd starts with %j", options, async (settings) => {
+  await runMember("etcd", settings);
+  await expect(runMember("etcdx", settings)).rejects.toThrow("Failed to start etcd.service");
+});

@@ -30,6 +30,10 @@ const TIMEOUT_MS = 3000;
 const SPACE_FACTOR = 3;
 /** The imported store takes up to this multiple of the database, since the index repeats small pairs. */
 const STORE_FACTOR = 2;
+const SANDBOX =
+  "this check does not see the service's sandbox: etcdx does not run under systemd's MemoryDenyWriteExecute=yes, " +
+  "a SystemCallFilter= without @aio or @ipc, or a NoExecPaths= that covers its directory, the shell or the " +
+  "system's libraries, and saves no backups under InaccessiblePaths=/proc; see docs/migration.md#hardened-units";
 
 export interface Finding {
   readonly level: "note" | "warning" | "problem";
@@ -72,6 +76,7 @@ export async function migrationFindings(config: ServerConfig): Promise<Finding[]
     ),
     ...peerFindings(peers, config.clusterVersionMax),
     ...differences.map((text): Finding => ({ level: "warning", text })),
+    { level: "warning", text: SANDBOX },
     { level: "warning", text: startScripts },
     { level: "warning", text: tools },
   ];

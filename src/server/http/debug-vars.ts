@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { getHeapStatistics } from "node:v8";
 import { roleName, type Status } from "../../core/raft/index.ts";
+import { residentBytes } from "../../platform/memory.ts";
 import { openFilesMax } from "../observe/index.ts";
 import { allowOnlyGet, type Endpoint, respond } from "./respond.ts";
 
@@ -29,9 +31,9 @@ export function createDebugVars(raftStatus: () => Status): Endpoint {
 
 /** Values of Go's runtime with an equivalent here. */
 function memory(): Readonly<Record<string, number>> {
-  const { heapUsed, heapTotal, rss } = process.memoryUsage();
+  const { used_heap_size: heapUsed, total_heap_size: heapTotal } = getHeapStatistics();
   const heap = { HeapAlloc: heapUsed, HeapSys: heapTotal, HeapInuse: heapUsed };
-  return { Alloc: heapUsed, Sys: rss, ...heap, HeapIdle: heapTotal - heapUsed };
+  return { Alloc: heapUsed, Sys: residentBytes(), ...heap, HeapIdle: heapTotal - heapUsed };
 }
 
 function describeRaft(status: Status): Readonly<Record<string, unknown>> {

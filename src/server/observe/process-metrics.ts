@@ -2,6 +2,7 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import type { Clock } from "../../base/contracts/clock.ts";
+import { residentBytes } from "../../platform/memory.ts";
 import type { MetricRegistry } from "./metrics.ts";
 
 /** Reads a file of `/proc/self`; undefined if it does not exist. */
@@ -59,7 +60,7 @@ export function collectProcessMetrics(
     const { user, system } = process.cpuUsage();
     return (user + system) / 1e6;
   });
-  registry.collect("process_resident_memory_bytes", () => process.memoryUsage.rss());
+  registry.collect("process_resident_memory_bytes", residentBytes);
   registry.collect("process_virtual_memory_bytes", virtualBytes);
   registry.collect("process_virtual_memory_max_bytes", () => limit("Max address space"));
   registry.collect("process_start_time_seconds", () => startedSeconds);
