@@ -38,6 +38,12 @@ test.runIf(canBoot())(
     book.add(
       `expect_user etcdx-observer
       etcdx ctl get a --snapshot /var/lib/etcdx-observer/backups/*.db | grep kept
+      for words in "get a --consistency=s" "snapshot save denied.db"; do
+        if ETCDCTL_ENDPOINTS=https://10.0.0.4:2379 etcdx ctl $words 2>error; then exit 1; fi
+        grep -e --listen-client-urls error
+      done
+      ETCDCTL_ENDPOINTS=https://10.0.0.4:2379 etcdx ctl endpoint hashkv
+      until curl -fsS --cacert ca.pem --cert root.pem --key root.key https://10.0.0.4:2379/health; do sleep 0.2; done
       kill -KILL $(property etcdx-observer MainPID)
       until [ $(property etcdx-observer NRestarts) = 1 ]; do sleep 0.2; done
       logged etcdx-observer "ready to serve client requests"`,

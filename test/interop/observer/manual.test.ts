@@ -53,10 +53,9 @@ test.runIf(canBoot()).each(RELEASES)(
     book.add(`expect_values "better 1"; etcdx ctl lease timetolive $LEASE --keys | grep /app/leased
     version 1 | grep '"etcdserver":"${version}'; put /app/a restored; archived`);
     book.follow(PAGE, "Leave");
-    book.add(
-      `[ "$(etcdx ctl member list | wc -l)" = 3 ]; rm -r /var/lib/etcdx-observer/member; systemctl start etcdx-observer`,
-      4,
-    );
+    book.add(`[ "$(etcdx ctl member list | wc -l)" = 3 ]; PEER_URL=https://10.0.0.4:2380`);
+    book.follow(PAGE, "Replace the observer");
+    book.add("archived");
     book.write(
       4,
       "/etc/etcdx.yml",

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { clientPolicy, commandLineFlags } from "./client-policy.ts";
+
+const MUTUAL = "etcd --client-cert-auth --trusted-ca-file ca --peer-trusted-ca-file=ca";
+const HOSTS = "--client-cert-allowed-hostname a,b";
+
+test.each([
+  [`${MUTUAL} ${HOSTS}`, { allowedHosts: "a,b" }],
+  [MUTUAL, undefined],
+  [`${MUTUAL} ${HOSTS} --client-crl-file=revoked`, undefined],
+  [`${MUTUAL} ${HOSTS} -trusted-ca-file other`, undefined],
+  [`${MUTUAL} ${HOSTS} --client-cert-auth=false`, undefined],
+])("%s shows the policy %j", async (line, policy) => {
+  const flags = commandLineFlags(JSON.stringify({ cmdline: line.split(" ") }));
+  expect(await clientPolicy(flags, ["https://127.0.0.1:1"], 1)).toEqual(policy);
+});
