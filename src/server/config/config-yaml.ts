@@ -50,7 +50,7 @@ const binary: ScalarTag = {
 function withDigit(tag: Tags[number]): Tags[number] {
   if (typeof tag === "string" || tag.collection || !tag.test || !/:(int|float)$/.test(tag.tag))
     return tag;
-  const noNumber = String.raw`^(?![-+]?(?:[._]*(?:[eE]|$)|0[xb]_*$)|\._)`;
+  const noNumber = String.raw`^(?![-+]?(?:[._]*(?:[eE]|$)|0[xb]_*$)|\._|\..*_(?!\d))`;
   return { ...tag, test: new RegExp(`${noNumber}(?:${tag.test.source})`) };
 }
 
