@@ -13,7 +13,14 @@ const scrapeOf = (server: string): string =>
   readFileSync(join(import.meta.dirname, "testing", `${server}.prom`), "utf8");
 
 /** The clock comes from a header, and these voters have found no corruption and redirect no clients. */
-const NOT_RECORDED = ["gaps", "clockAheadMs", "corruptFile", "observer", "redirectReason"];
+const NOT_RECORDED = [
+  "snapshotReceivers",
+  "gaps",
+  "clockAheadMs",
+  "corruptFile",
+  "observer",
+  "redirectReason",
+];
 const ONLY_ETCDX =
   `anonymousMemory backupIntervalMs blockedMs bucketIntervalMs bucketLagMs certificates
   disk fileBytes isAuditFailing lastBackupMs memory pagesBytes prefixes release reserveBytes

@@ -37,15 +37,6 @@ export function anonymousBytes(pid = "self"): number | undefined {
   return kilobytes === undefined ? undefined : Number(kilobytes) * 1024;
 }
 
-/** 0 if a sandbox hides `/proc`. */
-export function residentBytes(): number {
-  try {
-    return process.memoryUsage.rss();
-  } catch {
-    return 0;
-  }
-}
-
 /** The anonymous memory of all processes that descend from one, which its cgroup counts too. */
 export function descendantBytes(pid = String(process.pid)): number {
   return tasksOf(pid)

@@ -3,8 +3,16 @@
 // A member in a unit with one hardening option of systemd.exec(5) at a time, beside a leader of etcd.
 
 import { expect, test } from "vitest";
-import { canBoot, LONG_TIMEOUTS, Runbook, SCRIPT_MS_MAX } from "../integration/docs/runbook.ts";
+import {
+  canBoot,
+  LONG_TIMEOUTS,
+  NO_MACHINES,
+  Runbook,
+  SCRIPT_MS_MAX,
+} from "../integration/docs/runbook.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
 
+const boots = orLeftOut(canBoot(), NO_MACHINES);
 const SWITCHES = `DynamicUser LockPersonality MountAPIVFS NoNewPrivileges PrivateDevices PrivateIPC PrivateMounts
   PrivateTmp PrivateUsers ProtectClock ProtectControlGroups ProtectHome ProtectHostname ProtectKernelLogs
   ProtectKernelModules ProtectKernelTunables RemoveIPC RestrictNamespaces RestrictRealtime RestrictSUIDSGID`;
@@ -83,14 +91,14 @@ async function runMember(program: "etcd" | "etcdx", settings: string): Promise<v
 
 const options = { timeout: SCRIPT_MS_MAX + 10_000 };
 
-test.runIf(canBoot()).each(WORKING)("a member works with %j", options, (settings) =>
+test.runIf(boots).each(WORKING)("a member works with %j", options, (settings) =>
   runMember("etcdx", settings),
 );
 
 /** docs/migration.md and the preflight name these. */
 const STOPPING = ["MemoryDenyWriteExecute=yes", "SystemCallFilter=~@aio"];
 
-test.runIf(canBoot()).each(STOPPING)("only etcd starts with %j", options, async (settings) => {
+test.runIf(boots).each(STOPPING)("only etcd starts with %j", options, async (settings) => {
   await runMember("etcd", settings);
   await expect(runMember("etcdx", settings)).rejects.toThrow("Failed to start etcd.service");
 });

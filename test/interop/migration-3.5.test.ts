@@ -5,10 +5,12 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { removedFlags } from "../../src/server/config/removed-flags.ts";
-import { canBoot, type Runbook, SCRIPT_MS_MAX } from "../integration/docs/runbook.ts";
+import { canBoot, NO_MACHINES, type Runbook, SCRIPT_MS_MAX } from "../integration/docs/runbook.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
 import { olderCommands } from "../support/harness/server-command.ts";
 import { etcdRunbook } from "./etcd-runbook.ts";
 
+const boots = orLeftOut(canBoot(), NO_MACHINES);
 const options = { timeout: SCRIPT_MS_MAX + 10_000 };
 const etcd = olderCommands().find(({ name }) => name === "etcd 3.5")?.words[0];
 const MACHINES = [1, 2, 3];
@@ -42,7 +44,7 @@ function migrate(book: Runbook, machine: number): void {
   book.add(`etcdx ctl --user=app:secret put /app/a migrated-${machine}`);
 }
 
-test.runIf(canBoot())("with --max-cluster-version, the rollback is rolling", options, async () => {
+test.runIf(boots)("with --max-cluster-version, the rollback is rolling", options, async () => {
   const book = await etcdCluster();
   book.add("etcdx server --check-config --config-file=/etc/etcd.yml >preflight", 1);
   book.add(`[ "$(grep -c '^Note: member n. at .* reports version 3.5' preflight)" = 3 ]
@@ -64,39 +66,33 @@ test.runIf(canBoot())("with --max-cluster-version, the rollback is rolling", opt
   await book.run();
 });
 
-test.runIf(canBoot())(
-  "after the version has risen, the whole cluster goes back",
-  options,
-  async () => {
-    const book = await etcdCluster();
-    for (const machine of MACHINES) {
-      // Without the limit, and with the old options still in the file.
-      const unit =
-        "[Service]\nExecStart=\nExecStart=/opt/etcdx/bin/etcdx server --config-file=/etc/etcd.yml\n";
-      book.add(
-        `mkdir /etc/systemd/system/etcd.service.d
-      echo '${unit}' >/etc/systemd/system/etcd.service.d/etcdx.conf; systemctl daemon-reload; systemctl restart etcd`,
-        machine,
-      );
-    }
-    book.add(`for i in 1 2 3; do until version $i | grep '"etcdcluster":"3.7'; do sleep 0.2; done; done
-    etcdx ctl --user=app:secret put /app/a risen; expect_state 3.7 risen`);
+test.runIf(boots)("after the version has risen, the whole cluster goes back", options, async () => {
+  const book = await etcdCluster();
+  for (const machine of MACHINES) {
+    // Without the limit, and with the old options still in the file.
+    const unit =
+      "[Service]\nExecStart=\nExecStart=/opt/etcdx/bin/etcdx server --config-file=/etc/etcd.yml\n";
     book.add(
-      `systemctl stop etcd
+      `mkdir /etc/systemd/system/etcd.service.d
+      echo '${unit}' >/etc/systemd/system/etcd.service.d/etcdx.conf; systemctl daemon-reload; systemctl restart etcd`,
+      machine,
+    );
+  }
+  book.add(`for i in 1 2 3; do until version $i | grep '"etcdcluster":"3.7'; do sleep 0.2; done; done
+    etcdx ctl --user=app:secret put /app/a risen; expect_state 3.7 risen`);
+  book.add(
+    `systemctl stop etcd
     if etcdx util export --data-dir /var/lib/etcd --to /var/lib/etcd-export --storage-version 3.5 2>error
     then exit 1; fi
     grep -e --whole-cluster error`,
-      3,
-    );
-    // The stopped member lags behind the others.
-    book.add("until etcdx ctl --user=app:secret put /app/a last; do sleep 1; done");
-    book.follow("migration.md", "Roll back a whole cluster to etcd 3.5");
-    book.add(
-      `for i in 1 2 3; do version $i | grep '"etcdserver":"3.5'; done; expect_state 3.5 last`,
-    );
-    await book.run();
-  },
-);
+    3,
+  );
+  // The stopped member lags behind the others.
+  book.add("until etcdx ctl --user=app:secret put /app/a last; do sleep 1; done");
+  book.follow("migration.md", "Roll back a whole cluster to etcd 3.5");
+  book.add(`for i in 1 2 3; do version $i | grep '"etcdserver":"3.5'; done; expect_state 3.5 last`);
+  await book.run();
+});
 
 test("only the experimental flag for API v2 has no successor", () => {
   const helps = olderCommands().map(({ words: [program = ""] }) =>

@@ -18,5 +18,5 @@ export { JOURNAL, LogOutputError, type StandardStreams } from "./log-outputs.ts"
 export { ServerLogger } from "./logger.ts";
 export { METRICS_CONTENT_TYPE } from "./metric-text.ts";
 export { Counter, Gauge, Histogram, type Labeled, MetricRegistry } from "./metrics.ts";
-export { collectProcessMetrics, openFilesMax } from "./process-metrics.ts";
+export { collectProcessMetrics, openFilesMax, residentBytes } from "./process-metrics.ts";
 export { openServerLog, type ServerLog } from "./server-log.ts";

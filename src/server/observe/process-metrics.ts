@@ -2,7 +2,6 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import type { Clock } from "../../base/contracts/clock.ts";
-import { residentBytes } from "../../platform/memory.ts";
 import type { MetricRegistry } from "./metrics.ts";
 
 /** Reads a file of `/proc/self`; undefined if it does not exist. */
@@ -17,6 +16,15 @@ export function readProcSelf(name: string): string | undefined {
   } catch {
     // Not Linux: the metrics that need this are 0.
     return undefined;
+  }
+}
+
+/** 0 if a sandbox hides `/proc`. */
+export function residentBytes(): number {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return 0;
   }
 }
 

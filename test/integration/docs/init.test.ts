@@ -6,11 +6,11 @@ import { test } from "vitest";
 import { requireFreshBuild } from "../../support/harness/fresh-build.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
-import { canBoot, LONG_TIMEOUTS, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
+import { canBoot, LONG_TIMEOUTS, NO_MACHINES, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
 
+const boots = orLeftOut(canBoot(), NO_MACHINES);
 const options = { timeout: SCRIPT_MS_MAX + 10_000 };
-const runsAll =
-  canBoot() && orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1");
+const runsAll = boots && orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1");
 
 async function runbook(): Promise<Runbook> {
   requireFreshBuild();
@@ -25,7 +25,7 @@ async function runbook(): Promise<Runbook> {
 
 const EXPECT_GREETING = '[ "$(etcdx ctl get greeting --print-value-only)" = hello ]';
 
-test.runIf(canBoot())(
+test.runIf(boots)(
   "the printed steps lead to an authenticated put on three members",
   options,
   async () => {

@@ -9,10 +9,11 @@ import { orLeftOut } from "../../support/harness/left-out.ts";
 import { findRclone, NO_RCLONE, S3Server } from "../../support/harness/s3-server.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
-import { canBoot, LONG_TIMEOUTS, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
+import { canBoot, LONG_TIMEOUTS, NO_MACHINES, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
 
+const boots = orLeftOut(canBoot(), NO_MACHINES);
 const canRun =
-  canBoot() &&
+  boots &&
   orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1") &&
   orLeftOut(findRclone() !== undefined, NO_RCLONE);
 

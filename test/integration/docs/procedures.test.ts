@@ -13,11 +13,11 @@ import { isThorough } from "../../support/harness/thorough.ts";
 import { startEtcdUnit } from "./etcd-unit.ts";
 import { configOf, expectKeys, install } from "./example-cluster.ts";
 import { blocksOf, root } from "./pages.ts";
-import { canBoot, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
+import { canBoot, NO_MACHINES, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
 
+const boots = orLeftOut(canBoot(), NO_MACHINES);
 const options = { timeout: SCRIPT_MS_MAX + 10_000 };
-const runsAll =
-  canBoot() && orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1");
+const runsAll = boots && orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1");
 
 async function tlsCluster(settings = ""): Promise<Runbook> {
   const book = await Runbook.create();
@@ -32,7 +32,7 @@ function loseDisk(book: Runbook, machine: number): void {
   book.add("systemctl stop etcdx; rm -r /var/lib/etcdx/data", machine);
 }
 
-test.runIf(canBoot())("a cluster with TLS is set up and restarted", options, async () => {
+test.runIf(boots)("a cluster with TLS is set up and restarted", options, async () => {
   const book = await tlsCluster();
   if (isThorough) book.follow("clusters.md", "Rolling restart and rolling upgrade");
   book.add(expectKeys("https", "a"));

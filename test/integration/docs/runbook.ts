@@ -7,7 +7,6 @@ import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from "no
 import { basename, delimiter, dirname, join } from "node:path";
 import { expect } from "vitest";
 import { freePort, freeSeries } from "../../support/harness/free-port.ts";
-import { orLeftOut } from "../../support/harness/left-out.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { blocksOf, root } from "./pages.ts";
 
@@ -22,13 +21,12 @@ const CGROUPS = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified"].find((path) =>
 
 const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, "utf8") : "");
 
-/** For `test.runIf`. */
+export const NO_MACHINES =
+  "the manual's machines need root, the package systemd, and a writable mount of cgroup v2";
+
 export function canBoot(): boolean {
   const probe = ["--mount", "--pid", "--cgroup", "--fork", "test", "-w", CGROUPS ?? ""];
-  return orLeftOut(
-    existsSync("/lib/systemd/systemd") && spawnSync("unshare", probe).status === 0,
-    "the manual's machines need root, the package systemd, and a writable mount of cgroup v2",
-  );
+  return existsSync("/lib/systemd/systemd") && spawnSync("unshare", probe).status === 0;
 }
 
 /**

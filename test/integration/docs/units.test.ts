@@ -3,15 +3,17 @@
 // The shipped units under systemd, installed as the manual says: one member, and its observer.
 
 import { test } from "vitest";
+import { orLeftOut } from "../../support/harness/left-out.ts";
 import { configOf, install } from "./example-cluster.ts";
 import { blocksOf } from "./pages.ts";
-import { canBoot, LONG_TIMEOUTS, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
+import { canBoot, LONG_TIMEOUTS, NO_MACHINES, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
 
+const boots = orLeftOut(canBoot(), NO_MACHINES);
 const CHECKS = `
 property() { systemctl show --value -p $2 $1; }
 expect_user() { [ "$(ps -o user= -p $(property $1 MainPID))" = etcdx ]; }`;
 
-test.runIf(canBoot())(
+test.runIf(boots)(
   "a member and an observer run in their units",
   { timeout: SCRIPT_MS_MAX + 10_000 },
   async () => {

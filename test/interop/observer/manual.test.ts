@@ -7,10 +7,12 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { configOf } from "../../integration/docs/example-cluster.ts";
 import { blocksOf, root } from "../../integration/docs/pages.ts";
-import { canBoot, SCRIPT_MS_MAX } from "../../integration/docs/runbook.ts";
+import { canBoot, NO_MACHINES, SCRIPT_MS_MAX } from "../../integration/docs/runbook.ts";
+import { orLeftOut } from "../../support/harness/left-out.ts";
 import { etcdRunbook } from "../etcd-runbook.ts";
 import { RELEASES } from "./observed-cluster.ts";
 
+const boots = orLeftOut(canBoot(), NO_MACHINES);
 const PAGE = "observer.md";
 const unit = (name: string): string => readFileSync(join(root, `deploy/${name}.service`), "utf8");
 const CHECKS = `
@@ -24,7 +26,7 @@ expect_values() {
   done
 }`;
 
-test.runIf(canBoot()).each(RELEASES)(
+test.runIf(boots).each(RELEASES)(
   "the procedures work beside $name",
   { timeout: SCRIPT_MS_MAX + 10_000 },
   async ({ name, words }) => {
