@@ -11,6 +11,7 @@
 // A receipt promises nothing, and the next one may be lower, after a restart. It only decides what
 // the leader sends next, and never changes `match`.
 
+import { invariant } from "../../base/invariant.ts";
 import type { Raft } from "./raft.ts";
 import type { Progress } from "./tracker/progress.ts";
 import { draftMessage, type Message, type MessageDraft, MessageType as T } from "./types.ts";
@@ -44,6 +45,7 @@ function receiptOf(raft: Raft): AppendReceipt | undefined {
   if (raft.backlog === "none" || !runsAhead(raft)) return undefined;
   const commit = raft.log.committed;
   const index = Math.max(raft.acceptedIndex, commit);
+  invariant(index <= raft.log.lastIndex(), "a receipt covers only entries of the log");
   return { index, commit, hasGap: raft.lastAppend === "rejected" };
 }
 
@@ -110,5 +112,6 @@ export function readReceipt(
   if (hasGap) progress.becomeProbe();
   else if (movesNext) progress.becomeReplicate();
   else progress.inflights.freeTo(index);
+  invariant(progress.next > progress.match, "replication continues after the acknowledged entries");
   return receipt;
 }

@@ -150,11 +150,21 @@ export interface Message {
    * - heartbeat response: the follower's wait to store entries, in milliseconds (ADR 41).
    */
   readonly logTerm: number;
+  /**
+   * In an append, the entry before `entries`; in its response, the last accepted or the rejected entry.
+   * In a heartbeat response of etcdx, the last entry that the follower has in memory, or 0 (ADR 78).
+   */
   readonly index: number;
   readonly entries: readonly Entry[];
+  /** The leader's commit index. In a heartbeat response with an `index`, the follower's (ADR 78). */
   readonly commit: number;
   readonly vote: bigint;
   readonly snapshot?: Snapshot | undefined;
+  /**
+   * Whether a vote or an append is rejected. etcdx also uses it where etcd sends false (ADR 78):
+   * - heartbeat: the leader reads this follower's receipts;
+   * - heartbeat response with an `index`: the follower has rejected the last append.
+   */
   readonly reject: boolean;
   /**
    * In a rejected append's response: the last index at which the logs may agree. etcdx also uses it
