@@ -46,6 +46,7 @@ export {
   tipsOf,
 } from "./evidence.ts";
 export {
+  asApplied,
   decodeSegment,
   encodeSegment,
   fingerprintOf,

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { equalBytes } from "../../base/bytes.ts";
+import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import type { CreateDigest } from "../../base/contracts/digest.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import { varintBytes } from "../../base/varint.ts";
 import { WireReader } from "../../base/wire-reader.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
-import { decodeRequest } from "../apply/index.ts";
+import { addsLongName, decodeRequest } from "../apply/index.ts";
 import {
   decodeConfChange,
   decodeEntry,
@@ -22,6 +22,8 @@ const FORMAT = "etcdx archive 1";
 const HASH_BYTES = 32;
 /** Varint field 15 begins the entry of a late mark. Releases up to 0.8.0 skip it as an unknown field. */
 const EARLIEST_TAG = 0x78;
+/** Varint field 14 begins the first entry of a segment whose member applies long names (ADR 81). */
+const LONG_NAMES = Uint8Array.of(0x70, 1);
 
 /** What the name of a segment says. Time, revision and fingerprint are those of its last entry. */
 export interface Segment {
@@ -40,6 +42,8 @@ export interface SegmentBody {
   readonly previous: number;
   readonly marks: readonly TimeMark[];
   readonly entries: readonly Entry[];
+  /** True if a release up to 0.8.0 wrote it, whose members rejected long names of users and roles. */
+  readonly rejectsLongNames?: boolean;
 }
 
 /** The file is not the segment that its name promises. */
@@ -62,6 +66,17 @@ export function requestIdOf({ type, data }: Entry): bigint | undefined {
   return type === EntryType.normal && data.length > 0 ? decodeRequest(data).id : undefined;
 }
 
+/** An entry with the effect that it had at the member that wrote its segment. */
+export function asApplied(
+  entry: Entry,
+  { rejectsLongNames }: Pick<SegmentBody, "rejectsLongNames">,
+): Entry {
+  const isRequest = entry.type === EntryType.normal && entry.data.length > 0;
+  const wasRejected =
+    rejectsLongNames && isRequest && addsLongName(decodeRequest(entry.data).request);
+  return wasRejected ? { ...entry, data: EMPTY_BYTES } : entry;
+}
+
 export function encodeSegment(name: string, body: SegmentBody, digest: CreateDigest): Uint8Array {
   const { previous, marks, entries } = body;
   const dataBytes = entries.reduce((sum, { data }) => sum + data.length, 0);
@@ -75,7 +90,9 @@ export function encodeSegment(name: string, body: SegmentBody, digest: CreateDig
   const earliest = new Map(marks.map(({ index, earliestMs }) => [index, earliestMs]));
   for (const entry of entries) {
     const ms = earliest.get(entry.index);
-    writer.uint32(entrySize(entry) + (ms === undefined ? 0 : 1 + varintBytes(ms)));
+    const flag = entry === entries[0] && !body.rejectsLongNames ? LONG_NAMES : EMPTY_BYTES;
+    writer.uint32(flag.length + entrySize(entry) + (ms === undefined ? 0 : 1 + varintBytes(ms)));
+    writer.raw(flag);
     if (ms !== undefined) for (const number of [EARLIEST_TAG, ms]) writer.number64(number);
     encodeEntry(entry, writer);
   }
@@ -100,8 +117,13 @@ export function decodeSegment(name: string, bytes: Uint8Array, digest: CreateDig
   }));
   const entries: Entry[] = [];
   const earliest = new Map<number, number>();
+  let rejectsLongNames = true;
   while (reader.position < end) {
     const fields = reader.nested();
+    if (bytes[fields.position] === LONG_NAMES[0]) {
+      rejectsLongNames = false;
+      fields.position += LONG_NAMES.length;
+    }
     const isLate = bytes[fields.position] === EARLIEST_TAG;
     if (isLate) fields.uint32();
     const ms = isLate ? fields.uint64Number() : undefined;
@@ -110,7 +132,7 @@ export function decodeSegment(name: string, bytes: Uint8Array, digest: CreateDig
     if (ms !== undefined) earliest.set(entry.index, ms);
   }
   const withEarliest = marks.map((mark) => ({ ...mark, earliestMs: earliest.get(mark.index) }));
-  return { previous, marks: withEarliest, entries };
+  return { previous, marks: withEarliest, entries, rejectsLongNames };
 }
 
 function hashOf(bytes: Uint8Array, digest: CreateDigest): Uint8Array {

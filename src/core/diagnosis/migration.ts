@@ -118,7 +118,8 @@ export const migration: Rule = (facts) => {
     severity: differencesIn(facts).length > 0 ? "warning" : "info",
     summary: SUMMARIES[answer],
     evidence: { Yes: space, No: reason, Unknown: `${reason}; ${space}` }[answer],
-    advice: "Before each member, run the preflight on its machine, with its flags:",
+    advice:
+      "First resolve any findings of the check compatibility. Before each member, run the preflight on its machine, with its flags:",
     command: "etcdx server --check-config --config-file FILE",
     page: "migration.md#the-preflight",
   } as const;

@@ -41,11 +41,10 @@ export interface Applied extends Position {
   readonly unixMs: number;
 }
 
-interface Entries {
+/** A segment, with only the entries and marks that follow the position. */
+interface Entries extends Omit<SegmentBody, "previous"> {
   readonly kind: "entries";
   readonly file: SegmentFile;
-  readonly entries: readonly Entry[];
-  readonly marks: readonly TimeMark[];
 }
 
 export type ChainPart =
@@ -127,7 +126,7 @@ export class ChainReader {
       if (entries.length === 0) later.push({ file, marks });
       else
         return (
-          (await this.#untilFork({ kind: "entries", file, entries, marks })) ??
+          (await this.#untilFork({ ...body, kind: "entries", file, entries, marks })) ??
           this.next(at, untilMs)
         );
     }

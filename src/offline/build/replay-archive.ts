@@ -7,7 +7,7 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import { importRows } from "../../convert/index.ts";
-import { fingerprintOf, type TimelineId } from "../../core/archive/index.ts";
+import { asApplied, fingerprintOf, type TimelineId } from "../../core/archive/index.ts";
 import { type Backend, lmdbFormat, openLmdbBackend } from "../../core/backend/index.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
 import type { MvccStore, StoredEvent } from "../../core/mvcc/index.ts";
@@ -221,14 +221,15 @@ class Replay {
   }
 
   async #apply(
-    { file, entries, marks }: Extract<ChainPart, { kind: "entries" }>,
+    part: Extract<ChainPart, { kind: "entries" }>,
     untilRevision: number,
     take: ((event: StoredEvent) => void) | undefined,
   ): Promise<string | undefined> {
     const { store } = this;
+    const { file, entries, marks } = part;
     let next = 0;
     for (const entry of entries) {
-      const events = this.#replayer.apply(entry);
+      const events = this.#replayer.apply(asApplied(entry, part));
       if (take !== undefined) for (const event of events) take(event);
       const revision = store.currentRevision;
       const mark = marks[next];
