@@ -107,3 +107,26 @@ test("early backups replace each other, and are not uploaded again", () => {
     upload: undefined,
   });
 });
+
+test("members that share a bucket do not replace each other's backups for ever", () => {
+  const minutes = [11, 13, 22, 67, 73, 82, 84];
+  const all = files("AABCABB").map((file, at) => ({
+    ...file,
+    unixMs: 60_000 * (minutes[at] ?? 0),
+  }));
+  let backups = all.slice(2);
+  const uploaded: string[] = [];
+  for (const { memberId } of files("AABBCC".repeat(5))) {
+    const local = all.filter((file) => file.memberId === memberId);
+    const { upload, expired } = planBucket({
+      local,
+      backups,
+      records: [],
+      keep: 3,
+      intervalMs: 3_600_000,
+    });
+    if (upload) uploaded.push(upload.name);
+    backups = upload ? [...backups, upload] : backups.filter(({ name }) => !expired.includes(name));
+  }
+  expect(uploaded).toEqual([...new Set(uploaded)]);
+});

@@ -29,16 +29,21 @@ export function planBucket<Local extends PlannedFile>(state: BucketState<Local>)
   const stored = backups.filter(({ isTruncated }) => !isTruncated).sort(byPosition);
   const storedNames = new Set(stored.map(({ name }) => name));
   const missing = local.filter(({ name }) => !storedNames.has(name)).sort(byPosition);
-  const now = retentionOf(stored, state);
+  const { isFull, expires } = retentionOf(stored, state);
+  const kept = stored.filter((backup) => !expires(backup));
+  const oldest = isFull ? kept[0] : undefined;
   const afterUploads = retentionOf([...stored, ...missing], state);
-  // A backup that only expires now would be uploaded again.
-  const expires = (file: PlannedFile): boolean => now.expires(file) && afterUploads.expires(file);
-  const oldest = now.isFull ? stored.find((backup) => !expires(backup)) : undefined;
+  // An upload may only displace older backups. Otherwise two members could replace each other's for ever.
+  const isWanted = (backup: Local): boolean => {
+    if (afterUploads.expires(backup)) return false;
+    const after = retentionOf([...stored, backup], state);
+    return [...kept, backup].every((each) => precedes(each, backup) || !after.expires(each));
+  };
   const oldRecords = records.filter((record) => expires({ ...record, name: record.backup }));
   const listedNames = new Set(backups.map(({ name }) => name));
   return {
     /** The newest missing backup, unless it would expire immediately. */
-    upload: missing.findLast((backup) => !afterUploads.expires(backup)),
+    upload: missing.findLast(isWanted),
     newest: stored.at(-1),
     /** Undefined if nothing expires. */
     oldest,
