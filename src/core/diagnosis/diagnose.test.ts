@@ -574,3 +574,9 @@ test.each([
     summaries.map((text) => ({ severity: "warning", summary: expect.stringContaining(text) })),
   );
 });
+
+test("a login that fails without a leader points to the steps for a blocked join", () => {
+  const told = (problem: string) => diagnose({ ...healthyFacts(), members: [], problem }).problem;
+  expect(told("the cluster has no leader")).toContain("observer.md#a-new-member-cannot-join");
+  expect(told("no member has responded")).toBe("no member has responded");
+});

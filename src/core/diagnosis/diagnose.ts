@@ -123,6 +123,12 @@ function addressed(finding: Finding, facts: Facts): Finding {
   };
 }
 
+/** A login needs a quorum, so with passwords the member list cannot show a blocked join. */
+const withJoinAdvice = (problem: string): string =>
+  problem.includes("no leader")
+    ? `${problem}. If a member was just added beside an observer, its --initial-cluster must list the observer: see docs/observer.md#a-new-member-cannot-join`
+    : problem;
+
 export function diagnose(all: Facts): Diagnosis {
   const facts = withoutObservers(all);
   const isObserved = all.members.some((member) => observes(member, all));
@@ -147,7 +153,7 @@ export function diagnose(all: Facts): Diagnosis {
   findings.sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
   return {
     status: worst(checks.map((each) => each.status)),
-    problem: facts.problem,
+    problem: withJoinAdvice(facts.problem),
     findings,
     checks,
   };

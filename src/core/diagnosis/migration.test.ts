@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import { diagnose } from "./diagnose.ts";
 import type { Facts, MetricFacts } from "./facts.ts";
+import { verdictOf } from "./migration.ts";
 import { type Change, factsWith, NOW_MS } from "./testing/sample-facts.ts";
 
 const HOUR_MS = 3_600_000;
@@ -70,6 +71,7 @@ test.each<[string, keyof typeof SUMMARIES, Facts]>([
     "No",
     observed({ comparisons: { equal: 1, different: 1, notMade: 0 } }),
   ],
+  ["a blocked member", "No", observed({}, {}, { blockedTransfers: [{ from: "1", to: "3" }] })],
   ["voters that differ", "No", observed({ oddVoters: ["n1"] })],
   ["another revision at the same index", "No", observed({}, { revision: 19_999 })],
   ["another revision during writes", "Yes", observed({}, { revision: 19_999, isIdle: false })],
@@ -88,4 +90,14 @@ test.each<[string, keyof typeof SUMMARIES, Facts]>([
 test("the check does not pass after a difference", () => {
   const { checks } = diagnose(observed({}, { revision: 19_999 }));
   expect(checks.find(({ check }) => check === "migration")?.status).toBe("warning");
+});
+
+test("an unknown answer advises only what can change it", () => {
+  const facts = factsWith([ETCD, ETCD, ETCD]);
+  expect(verdictOf(facts).reason).toContain("--scan");
+  const single = { ...facts, ...SCANNED, members: facts.members.slice(0, 1) };
+  expect(verdictOf(single).reason).toContain("only one member, and an observer");
+  expect(verdictOf(observed({ lastEqualRevision: undefined })).reason).toMatch(
+    /upgrade the observer$/,
+  );
 });

@@ -53,7 +53,8 @@ function obstacleIn(facts: Facts, members: readonly MemberFacts[]): string | und
       ({ metrics }) => facts.atMs - (metrics?.observer?.v2WriteMs || -Infinity) < V2_USE_MS,
     )
   )
-    return "clients write with API v2, which etcdx discards";
+    return "clients have written keys with API v2, which etcdx discards";
+  if (facts.blockedTransfers?.length) return "the transfer of a Raft snapshot blocks a member";
   const hasAlarm = facts.alarms?.length || members.some(({ alarms }) => alarms.length > 0);
   const runs = (member: MemberFacts): boolean => isUp(member) || member.state === "unreachable";
   const isUnwell = hasAlarm || !members.every(runs) || facts.leader === undefined;
@@ -64,7 +65,9 @@ function obstacleIn(facts: Facts, members: readonly MemberFacts[]): string | und
 function lackOf(member: MemberFacts, { revision, atMs }: Facts): string {
   const report = isUp(member) ? member.metrics?.observer : undefined;
   if (report === undefined) return `${member.name} has not reported its comparisons`;
-  const { lastEqualRevision = 0, lastEqualMs = 0, equalRevisions } = report;
+  const { lastEqualRevision, lastEqualMs = 0, equalRevisions } = report;
+  if (lastEqualRevision === undefined)
+    return `${member.name} does not report when it last compared; upgrade the observer`;
   const remedy = "each comparison needs a compaction at a recent revision";
   if (lastEqualRevision === 0 || equalRevisions === 0)
     return `${member.name} has not compared the recent writes; ${remedy}`;
@@ -83,9 +86,9 @@ export function verdictOf(facts: Facts): Verdict {
   );
   const lacks = observers.map((observer) => lackOf(observer, facts));
   const isCompared = observers.length > 0 ? lacks.includes("") : hashes(facts) === PASSED;
-  const [
-    reason = "no data was compared; --scan compares the members, and an observer compares etcd with etcdx",
-  ] = lacks;
+  const scan = members.length > 1 ? "--scan compares the members" : "there is only one member";
+  const [reason = `no data was compared; ${scan}, and an observer compares etcd with etcdx`] =
+    lacks;
   return isCompared ? { answer: "Yes", reason: "" } : { answer: "Unknown", reason };
 }
 

@@ -139,7 +139,7 @@ function* reported(report: Report, backupMs: number | undefined, atMs: number): 
     ...STEPS,
     severity: v2AgeMs < V2_USE_MS ? "warning" : "info",
     summary: "has discarded writes of API v2",
-    evidence: `the last was ${spanText(v2AgeMs)} ago; a restore or a migration loses the keys of that API`,
+    evidence: `the last arrived ${spanText(v2AgeMs)} ago; a restore or a migration loses the keys of that API`,
     advice: "Move those clients and their keys to API v3, and remove --enable-v2 from the members:",
     page: "observer.md#evidence",
   };
