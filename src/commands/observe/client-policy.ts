@@ -7,6 +7,10 @@ import { isSecureUrl } from "../../base/secure-url.ts";
 import { httpGet } from "../../client/index.ts";
 import type { Setup } from "./setup-file.ts";
 
+const OPEN = { allowedHosts: undefined };
+/** Error codes of a request that no server has responded to; the last is the timeout's. */
+const DOWN = /^(ECONNREFUSED|E(HOST|NET)UNREACH|ENOTFOUND|EAI_AGAIN|ABORT_ERR)$/;
+
 /** The flags in the text of `/debug/vars`. The last occurrence of a flag counts, as in etcd. */
 export function commandLineFlags(variables: string): ReadonlyMap<string, string> {
   const words = /"cmdline": ?\[.*\]/.exec(variables)?.[0] ?? "";
@@ -34,8 +38,32 @@ export async function clientPolicy(
       !flags.get("client-crl-file");
     return isApplicable && allowedHosts ? { allowedHosts } : undefined;
   }
+  return (await askAnonymously(url, timeoutMs)) === "accepted" ? OPEN : undefined;
+}
+
+/**
+ * The policy at a later start, which has no client credentials and so cannot read host names again.
+ * A voter that is down has no say, but one must accept a client without a certificate.
+ */
+export async function renewedPolicy(
+  stored: Setup["clientPolicy"],
+  clientUrls: readonly string[],
+  timeoutMs: number,
+): Promise<Setup["clientPolicy"]> {
+  if (stored?.allowedHosts !== undefined) return stored;
+  const urls = clientUrls.filter(isSecureUrl);
+  const results = await Promise.all(urls.map((url) => askAnonymously(url, timeoutMs)));
+  return results.includes("accepted") && !results.includes("rejected") ? OPEN : undefined;
+}
+
+async function askAnonymously(url: string, timeoutMs: number) {
   // The request has no credentials, and only its status is used.
   const tls = { insecureSkipVerify: true };
-  const anonymous = await httpGet(url, "/version", { tls, timeoutMs }).catch(() => undefined);
-  return anonymous?.status === 200 ? { allowedHosts: undefined } : undefined;
+  try {
+    const { status } = await httpGet(url, "/version", { tls, timeoutMs });
+    return status === 200 ? "accepted" : "rejected";
+  } catch (error) {
+    const isDown = error instanceof Error && "code" in error && DOWN.test(String(error.code));
+    return isDown ? "down" : "rejected";
+  }
 }

@@ -29,6 +29,7 @@ import {
 } from "../../server/config/index.ts";
 import { fetchCluster, LONG_TIMEOUT_MS } from "../../server/peers/index.ts";
 import { runServer, type StartServer, startServer } from "../server/run.ts";
+import { renewedPolicy } from "./client-policy.ts";
 import { type Cluster, withCluster } from "./cluster.ts";
 import { addLearner, listedObserver } from "./membership.ts";
 import { awaitsStart, preflight } from "./preflight.ts";
@@ -41,6 +42,9 @@ const SHOWN: Readonly<Record<string, string>> = {
   "made a backup": "path",
   "compared the data with the voters'": "result",
 };
+
+/** For each of the two requests before a restart. A long absence leaves a gap in the archive. */
+const PROBE_MS = 1000;
 
 /** Names and URLs come from the cluster. */
 const escaped = (text: string): string => text.replace(/.+/g, (line) => printable(line));
@@ -131,10 +135,30 @@ async function prepare(call: Call): Promise<ServerLine | undefined> {
       );
     if (hasWal || (own && awaitsStart(own, url))) {
       print(call, `Resuming the observer of cluster ${setup.clusterId}.`);
-      return serverLine(call, url, setup, found?.members);
+      return serverLine(call, url, await withCurrentPolicy(call, config, setup), found?.members);
     }
   }
   return withCluster(call, (cluster) => join(call, cluster, url));
+}
+
+/** Keeps the stored policy if no voter's peer port responds. */
+async function withCurrentPolicy(call: Call, config: ServerConfig, setup: Setup): Promise<Setup> {
+  const client = configuredPeerClient(config);
+  const lists = await Promise.all(
+    setup.voterUrls.map((url) => fetchCluster(client, [url], PROBE_MS, () => {})),
+  );
+  const found = lists.find((list) => list?.clusterId.toString(16) === setup.clusterId);
+  if (found === undefined) return setup;
+  const urls = found.members.flatMap(({ isLearner, clientUrls }) => (isLearner ? [] : clientUrls));
+  const clientPolicy = await renewedPolicy(setup.clientPolicy, urls, PROBE_MS);
+  const current = { ...setup, clientPolicy };
+  const hasChanged = (clientPolicy === undefined) !== (setup.clientPolicy === undefined);
+  try {
+    if (hasChanged && !call.values.bool("dry-run")) writeSetup(config.dataDir, current);
+  } catch (error) {
+    print(call, `Warning: failed to store the voters' client policy: ${errorText(error)}`);
+  }
+  return current;
 }
 
 async function join(call: Call, cluster: Cluster, url: MemberUrl) {

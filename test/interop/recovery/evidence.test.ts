@@ -48,3 +48,14 @@ test("discarded writes of API v2 are named, also after a restart", async () => {
   await observed.start();
   expect(await doctor(observed)).toMatch(/has discarded writes of API v2.*Can you migrate\? No/s);
 });
+
+test.each([true, false])("keys of API v2 in a Raft snapshot are named: %s", async (hasKey) => {
+  const args = ["--enable-v2", "--snapshot-count=5", "--experimental-snapshot-catchup-entries=5"];
+  const observed = await ObservedCluster.create([ETCD_35], { args });
+  if (hasKey)
+    await fetch(`http://${observed.cluster.endpoints[0]}/v2/keys/a?value=1`, { method: "PUT" });
+  for (let count = 0; count < 30; count++) await observed.put("k", "v");
+  await observed.start();
+  expect(observed.log).toContain("received and saved database snapshot");
+  expect(/API v2.*Can you migrate\? No/s.test(await doctor(observed))).toBe(hasKey);
+});

@@ -2,7 +2,12 @@
 
 import { join } from "node:path";
 import { errorText } from "../../../base/error-text.ts";
-import { OBSERVER_PROBLEMS, type ObserverProblem } from "../../../base/observer.ts";
+import {
+  KEYS_WITHHELD,
+  OBSERVER_PROBLEMS,
+  type ObserverProblem,
+  usesClientTls,
+} from "../../../base/observer.ts";
 import { siBytes } from "../../../base/si-bytes.ts";
 import {
   CHECK_MS,
@@ -11,6 +16,7 @@ import {
   UNLISTED_CHECKS,
   UNREACHABLE_MS,
 } from "../../../core/observer/index.ts";
+import { countKeysV2 } from "../../../core/snap/index.ts";
 import { anonymousBytes, descendantBytes } from "../../../platform/memory.ts";
 import { writeMarker } from "../../bootstrap/index.ts";
 import { fetchCluster, hexId } from "../../peers/index.ts";
@@ -56,6 +62,10 @@ export class Observer {
       )
         comparisons.compactionFailed(request.compaction.revision);
     });
+    const { peers, config, state, logger } = assembly;
+    if (peers.pacing !== undefined) peers.pacing.onV2Store = (data) => this.#checkV2Store(data);
+    if (!config.hasClientPolicy && usesClientTls(state.membership.members()))
+      logger.log("warn", CALLER, `this observer serves no keys or snapshots, ${KEYS_WITHHELD}`);
     this.#repeat(() => this.#checkLog());
     this.#repeat(() => this.#read());
     this.#repeat(() => comparisons.check());
@@ -77,6 +87,15 @@ export class Observer {
       copiedRevision: currentRevision,
       comparedRevision: compactRevision,
     });
+  }
+
+  #checkV2Store(data: Uint8Array): void {
+    try {
+      if (countKeysV2(data) > 0) this.#discardedV2Write();
+    } catch (error) {
+      // A snapshot needs no v2 store.
+      if (!(error instanceof SyntaxError)) throw error;
+    }
   }
 
   #discardedV2Write(): void {

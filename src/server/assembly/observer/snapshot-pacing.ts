@@ -22,6 +22,8 @@ export const isVoter = ({ member: { loop } }: MemberBase): boolean =>
 export class SnapshotPacing {
   /** The bytes that have arrived of the latest snapshot. */
   receivedBytes = 0;
+  /** Gets the sender's v2 store of each snapshot that was received, before Raft installs it. */
+  onV2Store: (data: Uint8Array) => void = () => {};
   readonly #base: MemberBase;
   readonly #receiver: SnapshotReceiver;
   readonly #path: string;
@@ -70,7 +72,9 @@ export class SnapshotPacing {
     await writeFile(this.#path, "", { flag: "a", mode: FILE_MODE });
     await truncate(this.#path, this.#attempts);
     const bytes = this.#limited(state.bytes);
-    return this.#receiver.receive(message, { ...state, bytes, writesAsync: true });
+    const saved = await this.#receiver.receive(message, { ...state, bytes, writesAsync: true });
+    if (message.snapshot !== undefined) this.onV2Store(message.snapshot.data);
+    return saved;
   }
 
   async *#limited(arriving: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
+import { readSetup } from "../../../src/commands/observe/setup-file.ts";
+import { TestAuthority } from "../../support/harness/certificates.ts";
+import { freeSeries } from "../../support/harness/free-port.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import { runEtcdx } from "../etcdx-process.ts";
+import { ETCD, ObservedCluster } from "./observed-cluster.ts";
+
+const WITHHELD = "this observer serves no keys or snapshots";
+
+test("each start asks whether the voters demand client certificates", async () => {
+  const { certFile, keyFile } = await (await TestAuthority.create("ca", tempDir())).issue("voter");
+  // The voter advertises this port, whose policy can change without a restart, and a closed one.
+  const files = { cert: readFileSync(certFile), key: readFileSync(keyFile), requestCert: true };
+  const server = createServer(files, (_, response) => response.end());
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const ports = [(server.address() as AddressInfo).port, await freeSeries()];
+  const args = [`--advertise-client-urls=${ports.map((port) => `https://127.0.0.1:${port}`)}`];
+  const observed = await ObservedCluster.create([ETCD], { args });
+  const servesKeys = async (requestCert: boolean, ...flags: string[]): Promise<boolean> => {
+    Object.assign(server, { requestCert });
+    await observed.start(...flags);
+    const get = ["ctl", `--endpoints=${observed.endpoint}`, "get", "marked", "--consistency=s"];
+    const { status } = await runEtcdx(get);
+    await observed.stop();
+    return status === 0;
+  };
+  expect(await servesKeys(true)).toBe(false);
+  expect(await servesKeys(false)).toBe(true);
+  expect(observed.log).not.toContain(WITHHELD);
+  expect(await servesKeys(true)).toBe(false);
+  expect(observed.log).toContain(WITHHELD);
+  expect(readSetup(observed.dataDir)?.clientPolicy).toBeUndefined();
+  expect(await servesKeys(true, `--listen-client-urls=http://${observed.endpoint}`)).toBe(true);
+
+  expect(await servesKeys(false)).toBe(true);
+  await observed.cluster.kill(0);
+  observed.begin();
+  await observed.logged('"level"');
+  expect(readSetup(observed.dataDir)?.clientPolicy).toEqual({});
+});
