@@ -6,7 +6,7 @@ import { crc32c } from "../../base/crc32c.ts";
 import { varintBytes } from "../../base/varint.ts";
 import { WireReader } from "../../base/wire-reader.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
-import { addsLongName, decodeRequest } from "../apply/index.ts";
+import { decodeRequest, entryAddsLongName } from "../apply/index.ts";
 import {
   decodeConfChange,
   decodeEntry,
@@ -71,10 +71,7 @@ export function asApplied(
   entry: Entry,
   { rejectsLongNames }: Pick<SegmentBody, "rejectsLongNames">,
 ): Entry {
-  const isRequest = entry.type === EntryType.normal && entry.data.length > 0;
-  const wasRejected =
-    rejectsLongNames && isRequest && addsLongName(decodeRequest(entry.data).request);
-  return wasRejected ? { ...entry, data: EMPTY_BYTES } : entry;
+  return rejectsLongNames && entryAddsLongName(entry) ? { ...entry, data: EMPTY_BYTES } : entry;
 }
 
 export function encodeSegment(name: string, body: SegmentBody, digest: CreateDigest): Uint8Array {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
+import { InternalRaftRequest } from "../../api/gen/etcdserverpb.ts";
 import { EMPTY_CONF_STATE, EntryType, MemoryStorage } from "../raft/index.ts";
 import { CATCHUP_BYTES_MAX, HELD_LOG_BYTES_MAX, MEMORY_LOG_BYTES_MAX } from "./limits.ts";
 import { MemoryLog, type MemoryLogOptions } from "./memory-log.ts";
@@ -74,4 +75,20 @@ test("of tiny entries that all members have, 5,000 are kept", () => {
   log.replicatedIndex = apply(20_000);
   log.dropReplicated(20_000, three);
   expect(storage.firstIndex()).toBe(15_001);
+});
+
+test.each([
+  [1978, 1],
+  [1979, 3],
+])("after a start with a name of %i bytes in entry 2, the log begins at %i", (bytes, first) => {
+  const storage = new MemoryStorage();
+  for (const name of ["a", "b".repeat(bytes), "c"]) {
+    const data = InternalRaftRequest.encode({ header: { ID: 1n }, authRoleAdd: { name } });
+    storage.append([{ type: EntryType.normal, term: 1, index: storage.lastIndex() + 1, data }]);
+  }
+  const log = new MemoryLog({ storage, catchupEntries: 5000 });
+  log.compact(1, three, 0);
+  expect(storage.firstIndex()).toBe(1);
+  log.compact(3, three, 0);
+  expect(storage.firstIndex()).toBe(first);
 });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { entryAddsLongName } from "../apply/index.ts";
 import type { ConfState, MemoryStorage } from "../raft/index.ts";
 import { DEFAULT_LOG_MEMORY, type LogMemory, MEMORY_LOG_COMPACTION_STEP } from "./limits.ts";
 
@@ -33,9 +34,18 @@ export class MemoryLog {
   /** Members that are being sent a state. */
   readonly #receivers = new Set<bigint>();
   #heldUntilTick = 0;
+  /**
+   * The last entry from before this start that adds a long name. Release 0.8.0 may have rejected it, whereas a member
+   * that received it now would apply it. So other members get a snapshot instead of that entry (ADR 81).
+   */
+  readonly #longNameIndex: number;
 
   constructor(options: MemoryLogOptions) {
     this.#options = options;
+    const { storage } = options;
+    const entries = storage.entries(storage.firstIndex(), storage.lastIndex() + 1, Infinity);
+    const last = typeof entries === "string" ? undefined : entries.findLast(entryAddsLongName);
+    this.#longNameIndex = last?.index ?? 0;
   }
 
   stateIsSent(to: bigint): void {
@@ -56,6 +66,8 @@ export class MemoryLog {
 
   compact(appliedIndex: number, confState: ConfState, tick: number): void {
     const { storage, catchupEntries } = this.#options;
+    if (this.#longNameIndex >= storage.firstIndex() && this.#longNameIndex <= appliedIndex)
+      this.#drop(this.#longNameIndex, appliedIndex, confState);
     const { keptBytes, bytesMax } = this.#limits(confState, tick);
     let dropped = appliedIndex - catchupEntries;
     if (storage.dataBytes > bytesMax) {

@@ -20,7 +20,9 @@ export function authLog(logger: Logger): AuthChanged {
     logger.log("info", CALLER, message, { ...fields, "requested-by": facts.by });
     if (!addsLongName(change)) return;
     logger.log("warn", CALLER, "added a user or role whose name is too long for etcdx 0.8.0", {
-      fix: "replace each member that ran etcdx 0.8.0 or earlier at this entry: its data can differ",
+      fix:
+        "if a member ran etcdx 0.8.0 or earlier at this entry, the members' data can differ: save a snapshot " +
+        "of each member, run endpoint hashkv --cluster, and keep the members that have your clients' writes",
     });
   };
 }
