@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { decodeBytes, encodeText, sequenceLength } from "./byte-text.ts";
+import { decodeBytes, encodeText, escapeInvalidBytes, sequenceLength } from "./byte-text.ts";
 
 test("any bytes survive the way through text", () => {
   fc.assert(
@@ -37,4 +37,14 @@ test("over-long forms, surrogates and code points beyond the last one are no seq
     [0xe2, 0x98],
   ];
   for (const bytes of none) expect(sequenceLength(Uint8Array.from(bytes), 0)).toBe(0);
+});
+
+test("characters of each length survive beside invalid bytes", () => {
+  // The second code unit of U+1F480 is also the escape of the byte 0x80.
+  const valid = "a\u00e9\ufffd\u{1f480}\u{10ffff}";
+  const bytes = Buffer.concat([Buffer.of(0xff), Buffer.from(valid), Buffer.of(0x80)]);
+  const text = decodeBytes(bytes);
+  expect(text).toBe(`\udcff${valid}\udc80`);
+  expect(encodeText(text)).toEqual(bytes);
+  expect(escapeInvalidBytes(text)).toBe(`\\xff${valid}\\x80`);
 });

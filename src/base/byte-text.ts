@@ -8,7 +8,10 @@
 export type ByteText = string;
 
 const ESCAPE = 0xdc00;
-const INVALID_BYTES = /([\udc80-\udcff]+)/gu;
+/** The texts `\x80` to `\xff`, of four bytes each. */
+const HEX_ESCAPES = Buffer.from(
+  Array.from({ length: 0x80 }, (_, at) => `\\x${(0x80 + at).toString(16)}`).join(""),
+);
 const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 export function decodeBytes(bytes: Uint8Array): ByteText {
@@ -19,19 +22,20 @@ export function decodeBytes(bytes: Uint8Array): ByteText {
   }
 }
 
+// The loops of this file create no string for each run of invalid bytes, because one request can have 700,000 runs.
 function decodeLoose(bytes: Uint8Array): ByteText {
-  let text = "";
-  let start = 0;
+  const units = Buffer.allocUnsafe(2 * bytes.length);
+  let end = 0;
   for (let position = 0; position < bytes.length; ) {
     const size = sequenceLength(bytes, position);
-    if (size === 0) {
-      if (start < position) text += strictDecoder.decode(bytes.subarray(start, position));
-      text += String.fromCharCode(ESCAPE + (bytes[position] ?? 0));
-      start = position + 1;
-    }
-    position += Math.max(size, 1);
+    const first = bytes[position++] ?? 0;
+    let point = size === 0 ? ESCAPE + first : first & (0xff >> size);
+    for (let left = size - 1; left > 0; left--)
+      point = (point << 6) | ((bytes[position++] ?? 0) & 0x3f);
+    if (size === 4) end = units.writeUInt16LE(0xd800 + ((point - 0x10000) >> 10), end);
+    end = units.writeUInt16LE(size === 4 ? 0xdc00 + (point & 0x3ff) : point, end);
   }
-  return text + strictDecoder.decode(bytes.subarray(start));
+  return units.toString("utf16le", 0, end);
 }
 
 /** Length of the valid UTF-8 sequence at `position`, 0 if there is none. */
@@ -52,15 +56,33 @@ export function sequenceLength(bytes: Uint8Array, position: number): number {
 
 export function encodeText(text: ByteText): Uint8Array {
   if (text.isWellFormed()) return Buffer.from(text, "utf8");
-  // Latin-1 keeps the low byte of each code unit, which is the escaped byte.
-  const parts = text.split(INVALID_BYTES);
-  return Buffer.concat(parts.map((part, at) => Buffer.from(part, at % 2 ? "latin1" : "utf8")));
+  return encodeLoose(text, (byte, out, end) => out.writeUInt8(byte, end));
 }
 
 /** Writes each byte that is not UTF-8 in the form `\xe9`, for output that must be valid text. */
 export function escapeInvalidBytes(text: ByteText): string {
   if (text.isWellFormed()) return text;
-  return text.replace(INVALID_BYTES, (run) =>
-    Buffer.from(run, "latin1").toString("hex").replace(/../g, "\\x$&"),
-  );
+  return encodeLoose(text, (byte, out, end) =>
+    out.writeUInt32BE(HEX_ESCAPES.readUInt32BE(4 * (byte - 0x80)), end),
+  ).toString();
+}
+
+/** The text in UTF-8. `writeInvalid` writes up to four bytes for an invalid one, and returns the new end. */
+function encodeLoose(
+  text: ByteText,
+  writeInvalid: (byte: number, out: Buffer, end: number) => number,
+): Buffer {
+  // Here each invalid byte is a replacement character of three bytes.
+  const replaced = Buffer.from(text, "utf8");
+  const out = Buffer.allocUnsafe(replaced.length + text.length);
+  let end = 0;
+  for (let unit = 0, position = 0; position < replaced.length; ) {
+    const size = sequenceLength(replaced, position);
+    const byte = text.charCodeAt(unit) - ESCAPE;
+    if (byte >= 0x80 && byte <= 0xff) end = writeInvalid(byte, out, end);
+    else for (let at = 0; at < size; at++) out[end++] = replaced[position + at] ?? 0;
+    position += size;
+    unit += size === 4 ? 2 : 1;
+  }
+  return out.subarray(0, end);
 }
