@@ -64,6 +64,7 @@ function changesOf(
     // Time passes only in a test that replaces this.
     timers: { after: () => () => {} },
     writeCheckMs: 1,
+    commitEntry: async () => {},
     clock: { monotonicMs: () => NOW_MS, unixMs: () => NOW_MS },
     logger: silentLogger,
     activeSinceMs: (id) => {
@@ -169,4 +170,15 @@ test("a removal needs a quorum of remaining voters that can write", async () => 
   expect((await stalled.remove(1n)).kind).toBe("members");
   const unchecked = changesOf(["healthy", "stalled"], false, false, { isStrict: false });
   expect((await unchecked.remove(2n)).kind).toBe("members");
+});
+
+test("a removal finds a stalled voter that has had nothing to write", async () => {
+  let isIdle = true;
+  const changes = changesOf(["healthy", "healthy"], false, false, {
+    commitEntry: async () => {
+      isIdle = false;
+    },
+    readsLinearizably: async () => isIdle,
+  });
+  expect(await changes.remove(2n)).toEqual({ kind: "refused", error: unhealthy });
 });

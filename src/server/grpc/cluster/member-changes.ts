@@ -3,7 +3,7 @@
 import { type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import type { Clock } from "../../../base/contracts/clock.ts";
 import type { Logger } from "../../../base/contracts/logger.ts";
-import type { Timers } from "../../../base/contracts/timers.ts";
+import { settlesWithin, type Timers } from "../../../base/contracts/timers.ts";
 import { majorityOf } from "../../../base/majority.ts";
 import { sha1 } from "../../../base/sha1.ts";
 import { parseMemberUrls } from "../../../cluster-urls/index.ts";
@@ -25,6 +25,8 @@ import { refusalStatus } from "../error-status.ts";
 const CALLER = "grpc/cluster/member-changes.ts";
 /** A member that was unreachable within this time does not count as healthy. */
 const HEALTHY_MS = 5000;
+/** How long a removal waits for the entry with which it tests the voters' disks. */
+const ENTRY_WAIT_MS = 250;
 
 const refusedChange: Readonly<Record<MembershipRefusal, RpcError>> = {
   idRemoved: rpcErrors.memberNotFound,
@@ -59,6 +61,8 @@ export interface MemberChangesDependencies {
   readonly timers: Pick<Timers, "after">;
   /** How long a removal waits for the remaining voters to show that they can write. */
   readonly writeCheckMs: number;
+  /** Commits an entry that changes nothing, and resolves once it is applied here or has failed. */
+  readonly commitEntry: () => Promise<unknown>;
   readonly logger: Logger;
   /** Since when another member is reachable, monotonic; undefined if it is not. */
   readonly activeSinceMs: (id: bigint) => number | undefined;
@@ -137,7 +141,11 @@ export class MemberChanges {
     const lagging = new Set(others);
     const hasQuorum = (): boolean => others.length - lagging.size >= majorityOf(others.length);
     const { promise: decided, resolve } = Promise.withResolvers<void>();
+    // In an idle cluster, a stalled WAL is current until it gets something to write. This member may itself be
+    // the stalled one, which never applies the entry, so the wait is short.
+    const written = settlesWithin(timers, this.#dependencies.commitEntry(), ENTRY_WAIT_MS);
     const checks = others.map(async (member) => {
+      await written;
       if (await this.#hasCurrentWal(member)) lagging.delete(member);
       if (hasQuorum()) resolve();
     });
