@@ -58,6 +58,7 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
     redirectReason: series("etcdx_redirecting_clients")
       .find((each) => each.value === 1)
       ?.label("reason"),
+    compactionBacklogRows: value("etcdx_compaction_backlog_rows"),
     compactRevision: value("etcd_debugging_mvcc_compact_revision"),
     reserveBytes: value("etcdx_quota_reserve_bytes"),
     backupIntervalMs: inMs(value("etcdx_backup_interval_seconds")),

@@ -23,7 +23,7 @@ const NOT_RECORDED = [
 ];
 const ONLY_ETCDX =
   `anonymousMemory backupIntervalMs blockedMs bucketIntervalMs bucketLagMs certificates
-  disk fileBytes isAuditFailing lastBackupMs memory pagesBytes prefixes release reserveBytes
+  compactionBacklogRows disk fileBytes isAuditFailing lastBackupMs memory pagesBytes prefixes release reserveBytes
   scrubOverdueMs settings shortage stallMs`.split(/\s+/);
 
 test.each([

@@ -74,6 +74,8 @@ const metrics = object({
   compactRevision: maybe,
   /** The time of the last compaction since its start. */
   compactedMs: maybe,
+  /** An estimate of the rows that are compacted, but not yet removed. */
+  compactionBacklogRows: maybe,
   disk: optional(object({ usedBytes: number, limitBytes: number })),
   /** The decision of its disk guard: a `Shortage`, or `none`. Releases up to 0.7.0 do not report it. */
   shortage: optional(text),

@@ -36,7 +36,7 @@ test.each([
   ["etcdx alone", [], undefined, "skipped"],
   ["an old etcd beside etcdx", [OLD], OPEN, "warning"],
   ["an old etcd alone", [OLD, OLD, OLD], OPEN, "ok"],
-  ["an old etcd with users", [OLD, OLD, OLD], { ...OPEN, hasRoot: true }, "warning"],
+  ["an old etcd with users", [OLD, OLD, OLD], { ...OPEN, hasRoot: true }, "ok"],
   ["an ambiguous role", [CURRENT], { ...OPEN, ambiguousRoles: ["app"] }, "warning"],
   ["roles that cannot be read", [CURRENT], { ...OPEN, problem: "denied" }, "skipped"],
 ])("doctor on %s", (_, changes, auth, status) => {

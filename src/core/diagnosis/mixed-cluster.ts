@@ -74,9 +74,9 @@ export const mixedCluster: Rule = ({ members, auth }) => {
   if (auth === undefined && !members.some(isEtcd)) return skipped("no member is known to run etcd");
   const known = auth ?? UNREAD;
   const releases = members.map(({ name, status }) => ({ name, version: status?.version }));
-  // Without authentication, etcd alone is at little risk, and its owner may plan no migration.
+  // The owner of a cluster without etcdx may plan no migration, and few clusters run the latest patch release.
   const isMixed = members.some(({ metrics }) => metrics?.isEtcdx);
-  const severity = isMixed || known.hasRoot || known.ambiguousRoles.length > 0 ? "warning" : "info";
+  const severity = isMixed || known.ambiguousRoles.length > 0 ? "warning" : "info";
   const findings = Array.from(differences(releases, known), ({ fix, ...found }): Outcome => {
     return {
       ...found,

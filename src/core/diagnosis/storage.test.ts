@@ -133,3 +133,12 @@ test.each([
   expect(alarm?.advice.includes("--max-wals")).toBe(isNamed);
   expect(alarm?.remedy?.command).toContain("alarm disarm");
 });
+
+test.each([
+  [0, "then delete keys"],
+  [5000, "5,000 compacted rows"],
+])("a full store with a backlog of %i rows gets the advice %j", (compactionBacklogRows, advice) => {
+  const status = { usedBytes: 2e9, quotaBytes: 1e9 };
+  const { findings } = diagnose(factsWith([{ status, metrics: { compactionBacklogRows } }]));
+  expect(findings.find(({ summary }) => summary.includes("its quota"))?.advice).toContain(advice);
+});

@@ -126,6 +126,11 @@ function freeing(facts: Facts, member: MemberFacts) {
       },
     };
   }
+  const backlogRows = member.metrics?.compactionBacklogRows ?? 0;
+  if (backlogRows > 0 && !member.alarms.includes("NOSPACE")) {
+    const advice = `It has yet to remove about ${countText(backlogRows)} compacted rows, which frees space. If that backlog stays, give it more CPU time or a faster disk. Compare the members' sizes before you delete keys:`;
+    return { advice, command: STATUS };
+  }
   const text =
     "If history takes the space, compact. That deletes all earlier revisions for good, and cancels watchers that need them:";
   const remedy = ifCommits(facts, text, "etcdx ctl compaction --physical");
