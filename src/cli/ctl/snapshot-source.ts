@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
+import { GrpcCode } from "../../api/rpc-errors.ts";
 import { Client, type ClientOptions, RpcError, STALL_CHECK } from "../../client/index.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { failureAdvice } from "../failures/failure-text.ts";
@@ -23,14 +24,19 @@ export async function pickSnapshotSource(options: ClientOptions): Promise<Client
   // Members that do not answer are no news as long as one does.
   const { onAttemptFailure: _, ...quiet } = options;
   const problems: string[] = [];
+  const leaderless: string[] = [];
   const ask = async (endpoint: string): Promise<Answer[]> => {
     const client = new Client({ ...quiet, endpoints: [endpoint] });
     try {
       const limits = { deadlineMs: Date.now() + WAIT_MS, failsFast: true };
       const status = await client.call(MaintenanceService.status, {}, limits);
       const { leader, header, raftAppliedIndex: index, isLearner } = status;
+      if (leader === 0n) leaderless.push(endpoint);
       if (leader === 0n || isLearner) return [];
-      const isStalled = await client.call(STALL_CHECK, {}, limits).catch(() => false);
+      // A member reports a stall only after some seconds. Listing the alarms needs its WAL now.
+      const isStalled =
+        (await client.call(STALL_CHECK, {}, limits).catch(() => false)) ||
+        (await client.call(MaintenanceService.alarm, {}, limits).then(() => false, isTimeout));
       return [{ endpoint, index, isStalled, isLeader: leader === header?.memberId }];
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
@@ -49,8 +55,18 @@ export async function pickSnapshotSource(options: ClientOptions): Promise<Client
   const chosen = followers[0] ?? answers.find(({ isLeader }) => isLeader) ?? answers[0];
   if (chosen !== undefined) return { ...options, endpoints: [chosen.endpoint] };
   const reasons = problems.length === 0 ? "no member knows a leader" : problems.join("; ");
-  throw new CommandFailure(ExitCode.interrupted, `no member can save a snapshot: ${reasons}`);
+  const hint = leaderless[0]
+    ? `; to save what a member without a leader has, use only --endpoints=${leaderless[0]}`
+    : "";
+  throw new CommandFailure(
+    ExitCode.interrupted,
+    `no member can save a snapshot: ${reasons}${hint}`,
+  );
 }
+
+const isTimeout = (error: unknown): boolean =>
+  error instanceof RpcError &&
+  (error.code === GrpcCode.deadlineExceeded || error.code === GrpcCode.unavailable);
 
 /** Entries that a healthy follower may be behind. */
 const LAG_MAX = 1000;

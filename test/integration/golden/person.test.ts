@@ -199,15 +199,19 @@ test("a restore tells what there is now, and how it starts", async () => {
   expect(stripVTControlCharacters(terminal.stderr)).not.toContain("info");
 });
 
-test("a snapshot of several endpoints comes from a follower", async () => {
+test("a snapshot of several endpoints comes from a follower that can write", async () => {
   const leader = await FakeServer.start();
   const answer = { leader: 1n, raftAppliedIndex: 9 };
   leader.answer(MaintenanceService.status, { ...answer, header: { memberId: 1n } } as never);
   server.answer(MaintenanceService.status, { ...answer, header: { memberId: 2n } } as never);
   const endpoints = [leader.endpoint, `127.0.0.1:${await freePort()}`, server.endpoint];
   const chosen = await pickSnapshotSource({ endpoints });
+  const { code, message: details } = rpcErrors.timeout;
+  server.answer(MaintenanceService.alarm, { code, details });
+  const whileStalled = await pickSnapshotSource({ endpoints });
   leader.stop();
   expect(chosen.endpoints).toEqual([server.endpoint]);
+  expect(whileStalled.endpoints).toEqual([leader.endpoint]);
 });
 
 test("a member that waits for a token of another history says nothing, but the client does", async () => {
