@@ -22,7 +22,18 @@ import { isWrite, LOCK, plan, type Step } from "./undo-plan.ts";
 const WRITERS = 16;
 const LEASE_DENIED = "permission denied for it, or for another key of its lease";
 /** The flags that select the cluster and the archive, which a suggested command repeats. */
-const SOURCE_FLAGS = ["from", "timeline", "history", "identity", "cacert", "cert", "key"];
+const SOURCE_FLAGS = [
+  "from",
+  "timeline",
+  "history",
+  "identity",
+  "cacert",
+  "cert",
+  "key",
+  "discovery-srv",
+  "discovery-srv-name",
+];
+const SECURITY_FLAGS = ["insecure-transport", "insecure-discovery", "insecure-skip-tls-verify"];
 
 /** `undo --prefix`: previews, asks, and then writes each key if it has not changed since. */
 export async function undoPrefix(call: Call, prefix: string): Promise<number> {
@@ -169,6 +180,9 @@ function laterDeletes(
     values.changed(name) && !environment[`ETCDCTL_${name.toUpperCase()}`];
   const flags = [
     ...SOURCE_FLAGS.filter(given).map((name) => `--${name}=${values.text(name)}`),
+    ...SECURITY_FLAGS.filter(given).map((name) => `--${name}=${values.bool(name)}`),
+    // The command then asks for the password.
+    ...(given("user") ? [`--user=${values.text("user").split(":")[0]}`] : []),
     ...["drop-expired-leases", "include-locks"].flatMap((name) =>
       values.bool(name) ? `--${name}` : [],
     ),
