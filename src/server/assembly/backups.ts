@@ -102,7 +102,9 @@ export class BackupJobs {
 
   /** A Raft snapshot has replaced the data. */
   onRestored(): void {
-    this.#archive?.onRestored();
+    if (this.#archive === undefined) return;
+    this.#archive.onRestored();
+    void this.#backups?.check();
   }
 
   /** The member must have published its name, which is the first request of a new log. */
