@@ -87,8 +87,8 @@ test.each([
     storage.append([{ type: EntryType.normal, term: 1, index: storage.lastIndex() + 1, data }]);
   }
   const log = new MemoryLog({ storage, catchupEntries: 5000 });
-  log.compact(1, three, 0);
+  log.dropLongNames(1, three);
   expect(storage.firstIndex()).toBe(1);
-  log.compact(3, three, 0);
+  log.dropLongNames(3, three);
   expect(storage.firstIndex()).toBe(first);
 });

@@ -34,18 +34,9 @@ export class MemoryLog {
   /** Members that are being sent a state. */
   readonly #receivers = new Set<bigint>();
   #heldUntilTick = 0;
-  /**
-   * The last entry from before this start that adds a long name. Release 0.8.0 may have rejected it, whereas a member
-   * that received it now would apply it. So other members get a snapshot instead of that entry (ADR 81).
-   */
-  readonly #longNameIndex: number;
 
   constructor(options: MemoryLogOptions) {
     this.#options = options;
-    const { storage } = options;
-    const entries = storage.entries(storage.firstIndex(), storage.lastIndex() + 1, Infinity);
-    const last = typeof entries === "string" ? undefined : entries.findLast(entryAddsLongName);
-    this.#longNameIndex = last?.index ?? 0;
   }
 
   stateIsSent(to: bigint): void {
@@ -66,8 +57,6 @@ export class MemoryLog {
 
   compact(appliedIndex: number, confState: ConfState, tick: number): void {
     const { storage, catchupEntries } = this.#options;
-    if (this.#longNameIndex >= storage.firstIndex() && this.#longNameIndex <= appliedIndex)
-      this.#drop(this.#longNameIndex, appliedIndex, confState);
     const { keptBytes, bytesMax } = this.#limits(confState, tick);
     let dropped = appliedIndex - catchupEntries;
     if (storage.dataBytes > bytesMax) {
@@ -79,6 +68,18 @@ export class MemoryLog {
       if (keptBytes > 0 && storage.dataBytes <= keptBytes) return;
     }
     this.#drop(dropped, appliedIndex, confState);
+  }
+
+  /**
+   * For a start. Release 0.8.0 may have rejected an applied entry that adds a long name, whereas a member that
+   * received it now would add the name. So other members get a snapshot instead of that entry (ADR 81).
+   */
+  dropLongNames(appliedIndex: number, confState: ConfState): void {
+    const { storage } = this.#options;
+    if (appliedIndex < storage.firstIndex()) return;
+    const entries = storage.entries(storage.firstIndex(), appliedIndex + 1, Infinity);
+    const last = typeof entries === "string" ? undefined : entries.findLast(entryAddsLongName);
+    if (last !== undefined) this.#drop(last.index, appliedIndex, confState);
   }
 
   /** Only a new member could need these. The newest stay, so that a small cluster sends no snapshot. */
