@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { clientPolicy, commandLineFlags } from "./client-policy.ts";
+import { clientPolicy, commandLineFlags, renewedPolicy } from "./client-policy.ts";
 
 const MUTUAL = "etcd --client-cert-auth --trusted-ca-file ca --peer-trusted-ca-file=ca";
 const HOSTS = "--client-cert-allowed-hostname a,b";
@@ -16,3 +16,10 @@ test.each([
   const flags = commandLineFlags(JSON.stringify({ cmdline: line.split(" ") }));
   expect(await clientPolicy(flags, ["https://127.0.0.1:1"], 1)).toEqual(policy);
 });
+
+test.each([undefined, { allowedHosts: undefined }])(
+  "the policy %o stays while no voter responds",
+  async (stored) => {
+    expect(await renewedPolicy(stored, [], 1000)).toBe(stored);
+  },
+);

@@ -43,7 +43,7 @@ export async function clientPolicy(
 
 /**
  * The policy at a later start, which has no client credentials and so cannot read host names again.
- * A voter that is down has no say, but one must accept a client without a certificate.
+ * Voters that are down, or still wait for a quorum, change nothing.
  */
 export async function renewedPolicy(
   stored: Setup["clientPolicy"],
@@ -53,7 +53,8 @@ export async function renewedPolicy(
   if (stored?.allowedHosts !== undefined) return stored;
   const urls = clientUrls.filter(isSecureUrl);
   const results = await Promise.all(urls.map((url) => askAnonymously(url, timeoutMs)));
-  return results.includes("accepted") && !results.includes("rejected") ? OPEN : undefined;
+  if (results.includes("rejected")) return undefined;
+  return results.includes("accepted") ? OPEN : stored;
 }
 
 async function askAnonymously(url: string, timeoutMs: number) {
