@@ -47,8 +47,9 @@ export async function pickSnapshotSource(options: ClientOptions): Promise<Client
     }
   };
   const all = (await Promise.all(options.endpoints.map(ask))).flat();
+  // Without a quorum that can write, every member seems stalled, and the newest state matters most.
   const answers = all.every(({ isStalled }) => isStalled)
-    ? all
+    ? all.filter(({ index }) => all.every((other) => other.index <= index))
     : all.filter(({ isStalled }) => !isStalled);
   const most = Math.max(...answers.map(({ index }) => index));
   const followers = answers.filter(({ isLeader, index }) => !isLeader && most - index <= LAG_MAX);

@@ -15,9 +15,6 @@ import { hasExpired, isLockKey } from "./restore-key.ts";
 
 export const LOCK = "a lock or election";
 
-/** Keys that a plan only counts as still deleted cause at most so many lookups. Further leases count as alive. */
-const COUNTED_LEASES_MAX = 100;
-
 type Action = "restore" | "delete" | "keep" | "skip";
 
 export interface Step {
@@ -39,9 +36,7 @@ export async function plan(query: HistoryQuery, history: PrefixHistory): Promise
   const expired = new Map([[0n, false]]);
   const add = async (name: string, change: KeyChange, now?: KeyValue): Promise<void> => {
     const lease = (now === undefined ? change.first : change.before)?.lease ?? 0n;
-    const isOnlyCounted = change.before === undefined && expired.size > COUNTED_LEASES_MAX;
-    if (!expired.has(lease) && !isOnlyCounted)
-      expired.set(lease, await hasExpired(client, lease, options()));
+    if (!expired.has(lease)) expired.set(lease, await hasExpired(client, lease, options()));
     const isExpired = expired.get(lease) === true;
     const dropsLease = isExpired && call.values.bool("drop-expired-leases");
     const before = change.before && dropsLease ? { ...change.before, lease: 0n } : change.before;

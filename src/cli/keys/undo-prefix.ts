@@ -178,11 +178,12 @@ function laterDeletes(
   // A flag that repeats a variable is an error.
   const given = (name: string): boolean =>
     values.changed(name) && !environment[`ETCDCTL_${name.toUpperCase()}`];
+  // Without a password, the command asks for it.
+  const user = values.text("password") ? values.text("user") : values.text("user").split(":")[0];
   const flags = [
     ...SOURCE_FLAGS.filter(given).map((name) => `--${name}=${values.text(name)}`),
     ...SECURITY_FLAGS.filter(given).map((name) => `--${name}=${values.bool(name)}`),
-    // The command then asks for the password.
-    ...(given("user") ? [`--user=${values.text("user").split(":")[0]}`] : []),
+    ...(given("user") ? [`--user=${user}`] : []),
     ...["drop-expired-leases", "include-locks"].flatMap((name) =>
       values.bool(name) ? `--${name}` : [],
     ),

@@ -209,7 +209,12 @@ test("a snapshot of several endpoints comes from a follower that can write", asy
   const { code, message: details } = rpcErrors.timeout;
   server.answer(MaintenanceService.alarm, { code, details });
   const whileStalled = await pickSnapshotSource({ endpoints });
+  const ahead = { ...answer, raftAppliedIndex: 10, header: { memberId: 1n } };
+  leader.answer(MaintenanceService.status, ahead as never);
+  leader.answer(MaintenanceService.alarm, { code, details });
+  const withoutQuorum = await pickSnapshotSource({ endpoints });
   leader.stop();
+  expect(withoutQuorum.endpoints).toEqual([leader.endpoint]);
   expect(chosen.endpoints).toEqual([server.endpoint]);
   expect(whileStalled.endpoints).toEqual([leader.endpoint]);
 });
