@@ -104,7 +104,7 @@ export class BackupJobs {
   onRestored(): void {
     if (this.#archive === undefined) return;
     this.#archive.onRestored();
-    void this.#backups?.check();
+    this.#backups?.startCheck();
   }
 
   /** The member must have published its name, which is the first request of a new log. */

@@ -95,11 +95,12 @@ export class Backups {
   }
 
   start(): void {
-    const check = (): void => {
-      this.check().catch((error: unknown) => this.#failed(error));
-    };
-    this.#cancel = this.#options.timers.every(this.#checkMs, check);
-    check();
+    this.#cancel = this.#options.timers.every(this.#checkMs, () => this.startCheck());
+    this.startCheck();
+  }
+
+  startCheck(): void {
+    if (!this.#abort.signal.aborted) this.check().catch((error: unknown) => this.#failed(error));
   }
 
   /** Once this has resolved, nothing more is written. */
