@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { expect, test } from "vitest";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
 import { clientPolicy, commandLineFlags, renewedPolicy } from "./client-policy.ts";
 
 const MUTUAL = "etcd --client-cert-auth --trusted-ca-file ca --peer-trusted-ca-file=ca";
@@ -20,6 +22,10 @@ test.each([
 test.each([undefined, { allowedHosts: undefined }])(
   "the policy %o stays while no voter responds",
   async (stored) => {
-    expect(await renewedPolicy(stored, [], 1000)).toBe(stored);
+    const silent = createServer((socket) => socket.on("error", () => {}).resume());
+    onTestFinished(() => void silent.close());
+    await once(silent.listen(0, "127.0.0.1"), "listening");
+    const url = `https://127.0.0.1:${(silent.address() as AddressInfo).port}`;
+    expect(await renewedPolicy(stored, [url], 20)).toBe(stored);
   },
 );

@@ -4,6 +4,7 @@
 // there may be set by a variable. So a command line without allowed host names proves nothing: see ADR 80.
 
 import { isSecureUrl } from "../../base/secure-url.ts";
+import { errorCode } from "../../base/system-error.ts";
 import { httpGet } from "../../client/index.ts";
 import type { Setup } from "./setup-file.ts";
 
@@ -64,7 +65,8 @@ async function askAnonymously(url: string, timeoutMs: number) {
     const { status } = await httpGet(url, "/version", { tls, timeoutMs });
     return status === 200 ? "accepted" : "rejected";
   } catch (error) {
-    const isDown = error instanceof Error && "code" in error && DOWN.test(String(error.code));
-    return isDown ? "down" : "rejected";
+    // A timeout has its code in the cause.
+    const code = errorCode(error) ?? errorCode(error instanceof Error ? error.cause : undefined);
+    return DOWN.test(code ?? "") ? "down" : "rejected";
   }
 }
