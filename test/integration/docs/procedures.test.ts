@@ -129,7 +129,7 @@ for (const { release, members, storage } of migrations) {
 
 test("the monitoring page and the alert rules name metrics that exist, and all of our own", () => {
   const namesIn = (path: string): string[] =>
-    [...readFileSync(join(root, path), "utf8").matchAll(/\betcdx?_[a-z_]+/g)].map(([name]) =>
+    [...readFileSync(join(root, path), "utf8").matchAll(/\betcdx?_[a-z0-9_]+/g)].map(([name]) =>
       name.replace(/_bucket$/, ""),
     );
   // Client threads serve the last one themselves, while the main thread is blocked.
