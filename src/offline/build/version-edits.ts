@@ -24,7 +24,7 @@ export function versionEdits(stored: StoredVersions, limit: StorageVersion): Exp
     value: version === undefined ? undefined : new TextEncoder().encode(version),
   });
   // A cluster has version 3.0 until its members have reported theirs.
-  const version = (minorOf(cluster ?? "") > 0 ? cluster : storage) ?? "";
+  const version = (minorOf(cluster ?? "") > 0 ? cluster : storage) ?? cluster ?? `${limit}.0`;
   // etcd 3.5 cannot take part in a downgrade.
   const downgrade = limit === "3.5" ? [row(CLUSTER_KEYS.downgrade)] : [];
   return new Map([
