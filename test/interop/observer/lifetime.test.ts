@@ -33,7 +33,9 @@ test.each([...RELEASES, etcdxCommand()])(
       "info: observer observes the cluster",
       expect.stringMatching(/^info: observer has computed the same data .* and 3 revisions$/),
     ]);
-    expect(others).toEqual([]);
+    // A voter cannot tell where the observer's evidence is.
+    const unknown = "info: it is unknown whether the cluster can be migrated to etcdx";
+    expect(others).toEqual(voter.name === "etcdx" ? [] : [unknown]);
     for (const { stdout } of tops) expect(stdout).toMatch(/WELL.*observer +observer/s);
 
     await observed.alter();
