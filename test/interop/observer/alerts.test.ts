@@ -28,7 +28,10 @@ test.runIf(orLeftOut(hasPrometheus(), "prometheus is missing"))(
     await observed.stop();
     await expect
       .poll(() => observed.findings(cluster.endpoints[0]), POLL)
-      .toEqual(["warning: observer is an observer that is down"]);
+      .toEqual([
+        "warning: observer is an observer that is down",
+        expect.stringMatching(/^info: .*migrated/),
+      ]);
     await observed.start();
     await observed.restorable();
     await observed.compact();
