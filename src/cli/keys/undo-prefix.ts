@@ -3,6 +3,7 @@
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { bytesOf } from "../../base/binary-string.ts";
 import { withoutCredentials } from "../../base/bucket-url.ts";
+import { variableOf } from "../../base/flag-input.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import { RpcError } from "../../client/index.ts";
 import { readIdentities } from "../../offline/archive/identities.ts";
@@ -177,7 +178,7 @@ function laterDeletes(
   if (count === 0) return undefined;
   // A flag that repeats a variable is an error.
   const given = (name: string): boolean =>
-    values.changed(name) && !environment[`ETCDCTL_${name.toUpperCase()}`];
+    values.changed(name) && !environment[variableOf("ETCDCTL_", name)];
   // Without a password, the command asks for it.
   const user = values.text("password") ? values.text("user") : values.text("user").split(":")[0];
   const flags = [
