@@ -149,7 +149,7 @@ export class MemberChanges {
       if (await this.#hasCurrentWal(member)) lagging.delete(member);
       if (hasQuorum()) resolve();
     });
-    await Promise.race([decided, Promise.all(checks)]).finally(timers.after(writeCheckMs, resolve));
+    await settlesWithin(timers, Promise.race([decided, Promise.all(checks)]), writeCheckMs);
     return hasQuorum() ? [] : [...lagging];
   }
 
