@@ -5,7 +5,7 @@
 // npm run sim:mutants -- --seeds 200 --jobs 1
 //
 // Inserts one bug at a time into the engines and counts the seeds until a check detects it; 0 if the
-// story of `figure-eight.ts` or `late-revoke.ts` does. A separate process changes the sources while
+// story of `figure-eight.ts`, `late-revoke.ts` or `late-renewal.ts` does. A separate process changes the sources while
 // it loads them, so that the product needs no switches. Exits with 1 if a mutation was not detected, or
 // does not match the source any more.
 
@@ -51,8 +51,10 @@ async function runChild(name: string): Promise<void> {
   const load = (file: string) => import(pathToFileURL(join(import.meta.dirname, file)).href);
   const { figureEight } = await load("figure-eight.ts");
   const { lateRevoke } = await load("late-revoke.ts");
+  const { lateRenewal } = await load("late-renewal.ts");
   const told = await figureEight()
     .then(lateRevoke)
+    .then(lateRenewal)
     .catch((error: unknown) => error);
   if (told instanceof Error && "check" in told) {
     console.log(JSON.stringify({ seeds: 0, check: told.check, seed: 0 }));

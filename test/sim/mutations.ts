@@ -250,6 +250,10 @@ export const MUTATIONS: readonly Mutation[] = [
     ],
   },
   {
+    name: "renew a forwarded lease without comparing the terms",
+    edits: [raft("read-index.ts", "raft.term === term && ", "")],
+  },
+  {
     name: "keep the keys of a revoked lease",
     edits: [
       {

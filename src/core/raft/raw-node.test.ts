@@ -188,6 +188,18 @@ describe("reads at a leader", () => {
     leader.raft.readIndex(bytes("own"));
     leader.work();
     expect(leader.reads).toEqual([]);
+    const { term } = leader.raft.status();
+    expect(leader.raft.readIndexFor({ id: from, term })).toBe(isAtOnce ? 2 : undefined);
+  });
+
+  it("that were forwarded need heartbeats in another term, and before the term's first commit", () => {
+    const leader = new TestMember([1n, 2n, 3n]).lead();
+    const { term } = leader.raft.status();
+    const indexes = () =>
+      [0, term, term + 1].map((each) => leader.raft.readIndexFor({ id: 2n, term: each }));
+    expect(indexes()).toEqual([undefined, undefined, undefined]);
+    leader.acknowledge();
+    expect(indexes()).toEqual([undefined, 2, undefined]);
   });
 
   it("are not answered by a removed leader that leaves one voter behind", () => {

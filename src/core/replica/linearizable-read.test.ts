@@ -98,3 +98,22 @@ test("the number that waits is bounded, and whoever is served or given up makes 
   expect(queue.takeServable(1)).toHaveLength(PENDING_READS_MAX);
   expect(queue.hasRoom).toBe(true);
 });
+
+test("a read that came with its index neither delays an earlier one nor hides its age", () => {
+  const queue = queueOf("earlier");
+  const context = ask(queue);
+  queue.pushConfirmed("forwarded", 4, 9);
+  queue.takeEarly(String, () => false);
+  expect(queue.earlyWaitingSinceTick).toBe(0);
+  queue.confirm(context, 7);
+  expect(queue.takeServable(7)).toEqual(["earlier"]);
+  expect(queue.earlyWaitingSinceTick).toBe(4);
+  expect(queue.takeServable(9)).toEqual(["forwarded"]);
+});
+
+test("reads that need a new index keep the deadline of the earliest", () => {
+  const queue = queueOf("earlier");
+  queue.pushConfirmed("forwarded", 4, 9);
+  queue.reopenAbove(8);
+  expect(queue.takeStartedBefore(0)).toEqual(["forwarded", "earlier"]);
+});

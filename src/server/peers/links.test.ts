@@ -74,8 +74,8 @@ class Node {
         roundTrip: () => {},
       },
       receive,
-      receiveRenewals: (from, bytes) => {
-        this.renewals.push(`${from}: ${bytes}`);
+      receiveRenewals: (from, bytes, term) => {
+        this.renewals.push(`${from}: ${bytes}${term > 0 ? ` in term ${term}` : ""}`);
         for (const look of this.#waiting) look();
       },
       unreachable: (id) => this.lost.push(id),
@@ -211,10 +211,10 @@ test("renewals share the stream of Raft's messages, and are not passed to Raft",
   expect(one.transport.sendRenewals(2n, Uint8Array.of(1))).toBe("unreachable");
   expect(one.transport.sendRenewals(0n, Uint8Array.of(2))).toBe("unreachable");
   await attached(one, two);
-  expect(one.transport.sendRenewals(2n, Uint8Array.of(3, 4))).toBe("sent");
+  expect(one.transport.sendRenewals(2n, Uint8Array.of(3, 4), false, 5)).toBe("sent");
   one.transport.send([heartbeat(one, two, 7)]);
   await two.until(() => two.received.length > 0);
-  expect(two.renewals).toEqual(["1: 3,4"]);
+  expect(two.renewals).toEqual(["1: 3,4 in term 5"]);
   expect(two.received.map(({ commit }) => commit)).toEqual([7]);
 });
 

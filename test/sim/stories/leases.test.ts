@@ -6,6 +6,7 @@ import { ClusterVersionSetRequest } from "../../../src/api/gen/membershippb.ts";
 import { EXPIRY_INTERVAL_MS } from "../../../src/core/lease/index.ts";
 import { EXPIRED_PER_INTERVAL_MAX } from "../../../src/core/lease/lessor.ts";
 import { REVOKES_IN_FLIGHT_MAX } from "../../../src/core/lease/revocations.ts";
+import { lateRenewal } from "../late-renewal.ts";
 import { lateRevoke } from "../late-revoke.ts";
 import { story, valueAt } from "../story.ts";
 
@@ -77,6 +78,8 @@ test("thousands of leases that expire together leave puts being answered", () =>
   }));
 
 test("a former leader does not forward the revoke of an expired lease", lateRevoke);
+
+test("a former leader does not renew a lease for a member of a later term", lateRenewal);
 
 test("a leader that was paused does not end a lease that another one has renewed", () =>
   story(3, async (cluster) => {
