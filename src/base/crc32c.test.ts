@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, test } from "vitest";
-import { crc32c } from "./crc32c.ts";
+import { crc32c, crc32cOfParts } from "./crc32c.ts";
 
 /** Bit by bit from the polynomial: slow and obvious. */
 function naive(bytes: Uint8Array, previous = 0): number {
@@ -25,16 +25,51 @@ describe("crc32c", () => {
     expect(crc32c(new Uint8Array(32).fill(0xff))).toBe(0x62a8ab43);
   });
 
-  test("agrees with the bitwise definition at every length around its block sizes", () => {
-    for (let length = 0; length < 200; length++) {
-      const bytes = pattern(length);
-      expect(crc32c(bytes, 0xdeadbeef)).toBe(naive(bytes, 0xdeadbeef));
-    }
+  // Inputs are folded from 3,345 bytes on, and the scratch memory has 111,336.
+  test.for([
+    [0, 7000],
+    [111_300, 111_400],
+    [114_660, 114_700],
+    [300_001, 300_002],
+  ] as const)(
+    "agrees with the bitwise definition at every alignment from %i to %i bytes",
+    (row) => {
+      const [shortest, longest] = row;
+      const bytes = pattern(longest + 16);
+      const wrong: string[] = [];
+      for (let start = 0; start < 16; start++) {
+        let wanted = naive(bytes.subarray(start, start + shortest), 0xdeadbeef);
+        for (let end = start + shortest; end <= start + longest; end++) {
+          if (crc32c(bytes, 0xdeadbeef, start, end) !== wanted) wrong.push(`${start} to ${end}`);
+          wanted = naive(bytes.subarray(end, end + 1), wanted);
+        }
+      }
+      expect(wrong).toEqual([]);
+    },
+  );
+
+  test.for([false, true])("sums parts like one input; with other sums between: %s", (isMixed) => {
+    const lengths = [0, 17, 24, 5000, 60_000, 60_000, 3, 111_336, 1, 250_000, 4001];
+    const bytes = pattern(lengths.reduce((a, b) => a + b));
+    const crc = crc32cOfParts(0xdeadbeef, (add) => {
+      let at = 0;
+      for (const length of lengths) {
+        add(bytes, at, at + length);
+        at += length;
+        if (isMixed) expect(crc32c(new Uint8Array(32))).toBe(0x8a9136aa);
+      }
+    });
+    expect(crc).toBe(naive(bytes, 0xdeadbeef));
   });
 
-  test("sums inputs longer than its scratch memory", () => {
-    const bytes = pattern(300_001);
-    expect(crc32c(bytes)).toBe(naive(bytes));
+  test("forgets the parts of a sum that has failed", () => {
+    const failing = () =>
+      crc32cOfParts(0, (add) => {
+        add(pattern(100), 0, 100);
+        throw new Error("unreadable");
+      });
+    expect(failing).toThrow("unreadable");
+    expect(crc32cOfParts(7, () => {})).toBe(7);
   });
 
   test("sums a range without its surroundings", () => {
