@@ -7,16 +7,18 @@ import { DEVICE_ROWS, deviceWrites } from "./device-writes.ts";
 import type { Options } from "./options.ts";
 import { headRowOf, partOf, rowsOf } from "./pages.ts";
 import { caption, type Figure, prefixTable, valueIn } from "./report.ts";
-import { repeatStarts, reportFailure } from "./starts.ts";
+import { newDirectory, repeatStarts, reportFailure } from "./starts.ts";
 import { balancedOrder, SAMPLES_MIN } from "./statistics.ts";
 import { Plane, WINDOW_SECONDS } from "./steady-plane.ts";
 import { figuresByPeriod, periodText, STEADY_ROWS } from "./steady-state.ts";
+import { slowestSyncMs } from "./sync-probe.ts";
 
 /** After the first minute, that is one compaction, one revoke of a lease, and three lists. */
 const DURATION_SECONDS = 90;
 const SETUP_SECONDS = 15;
 export const WRITTEN_ROW = `whole run: ${DEVICE_ROWS.deviceBytes}`;
-const LOGGED_ROWS = [STEADY_ROWS.writeP99, STEADY_ROWS.cpu, STEADY_ROWS.failures];
+const SYNC_ROW = "whole run: slowest sync of a plain file, ms";
+const LOGGED_ROWS = [STEADY_ROWS.writeP99, SYNC_ROW, STEADY_ROWS.cpu, STEADY_ROWS.failures];
 
 const nodesText = (nodes: number) => `${nodes.toLocaleString("en-US")} nodes`;
 const rowAt = (nodes: number, row: string) => `${nodesText(nodes)}: ${row}`;
@@ -30,12 +32,18 @@ async function measure(command: ServerCommand, nodes: number, options: Options):
     await using cleanup = new AsyncDisposableStack();
     const plane = await Plane.create(command, nodes, options, cleanup);
     const [beganMs, before] = [performance.now(), deviceWrites(options.parentDir)];
-    await Plane.run([plane], duration / WINDOW_SECONDS, options);
+    const syncMs = await slowestSyncMs(newDirectory(options.parentDir, cleanup), () =>
+      Plane.run([plane], duration / WINDOW_SECONDS, options),
+    );
     const bytes = deviceWrites(options.parentDir).deviceBytes - before.deviceBytes;
     const written = { row: WRITTEN_ROW, value: bytes / (performance.now() - beganMs) };
     await plane.endLoad();
     await plane.verify();
-    figures = [...figuresByPeriod(plane.windows, duration), written];
+    figures = [
+      ...figuresByPeriod(plane.windows, duration),
+      written,
+      { row: SYNC_ROW, value: syncMs },
+    ];
     const text = (row: string) => `${row}: ${Math.round(valueIn([figures], 0, row))}`;
     console.error(`  ${name}: ${LOGGED_ROWS.map(text).join("; ")}`);
   } catch (error) {

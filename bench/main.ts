@@ -15,7 +15,6 @@ import { largeSeconds, listLarge, runLarge } from "./large/main.ts";
 import { listObserver, observerSeconds, runObserver } from "./observer.ts";
 import { type Options, readOptions, USAGE } from "./options.ts";
 import { MACHINE, readPage, replacePart, SMOKE_NOTICE, updatePage } from "./pages.ts";
-import { listPauses, pausesSeconds, runPauses } from "./pauses.ts";
 import { listScenarios, runScenarios, scenarioSeconds } from "./scenarios/main.ts";
 import { selectNames } from "./select.ts";
 import { reportFailure } from "./starts.ts";
@@ -43,7 +42,6 @@ const PARTS: Record<Options["parts"][number], Part> = {
   steady: { list: listSteadyState, run: runSteadyState, seconds: (_, it) => steadySeconds(it) },
   curve: { list: listCurve, run: runCurve, seconds: (_, it) => curveSeconds(it) },
   day: { list: listDay, run: runDay, seconds: (_, it) => daySeconds(it) },
-  pauses: { list: listPauses, run: runPauses, seconds: (_, it) => pausesSeconds(it) },
   workloads: { list: listWorkloadRows, run: runWorkloads, seconds: workloadSeconds },
   scenarios: { list: listScenarios, run: runScenarios, seconds: scenarioSeconds },
   distant: { list: listDistant, run: runDistant, seconds: distantSeconds },

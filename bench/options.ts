@@ -15,7 +15,6 @@ Without PART, the first three run.
   scenarios      restarts, maintenance, memory, a flood
   curve          the steady state at several loads
   day            one member and three under a light load for 20 minutes, with TLS, probes and scrapes
-  pauses         the longest busy times of etcdx's main thread in the steady state, with their causes
   distant        one caller and the steady load, with a round trip of 1, 10 and 50 ms between members
   observer       what an observer costs a cluster of etcd, beside a learner of etcd
   builds         a little of the first two, against itself and the builds of --against
@@ -34,8 +33,8 @@ Without PART, the first three run.
                  pairs: only with those, not also with the defaults
   --starts N     how often new servers are measured; a ratio needs 3 (4; curve and distant 3; day and most scenarios 1).
                  faults: the runs of each row, whose medians count (1; published rows of the README at least 3)
-  --duration N   steady: seconds of each start, a multiple of 10 (120; curve 90; day 1200; builds 30; pauses 60; distant 10)
-  --nodes N      steady: the size of the load (what takes about 60 % of the CPUs; day 100; pauses 1000; distant 200)
+  --duration N   steady: seconds of each start, a multiple of 10 (120; curve 90; day 1200; builds 30; distant 10)
+  --nodes N      steady: the size of the load (what takes about 60 % of the CPUs; day 100; distant 200)
   --loads a,b    curve: the sizes of the load, in nodes (400,2000,5000)
   --rounds N     workloads: rounds in each start, after as many for warm-up (6); pairs: seeds
   --seconds N    length of a workload's round (0.2), or of a fault (12)
@@ -55,7 +54,6 @@ const PARTS = [
   "steady",
   "curve",
   "day",
-  "pauses",
   "workloads",
   "scenarios",
   "distant",
@@ -177,11 +175,11 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   if (positionals.length > 0 && part === undefined) {
     throw new Error(`there is no part "${positionals.join(" ")}"; there are ${PARTS.join(", ")}`);
   }
-  const hasOwnReferences = part === "builds" || part === "large" || part === "day";
+  const hasOwnReferences = ["builds", "large", "day", "workloads"].includes(part ?? "");
   const free = part === "faults" ? "only" : hasOwnReferences ? "against" : undefined;
   const changed = FIXED_IN_DOCS.find((flag) => flag !== free && values[flag]);
   if (values["update-docs"] && changed) throw new Error(`--update-docs excludes --${changed}`);
-  if (values["update-docs"] && (part === "pairs" || part === "pauses")) {
+  if (values["update-docs"] && part === "pairs") {
     throw new Error(`the results of "${part}" are not in the manual, so it has no --update-docs`);
   }
   if (values["update-docs"] && (part === "steady" || part === "builds")) {
@@ -194,8 +192,10 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   if (against.length > 1 && (part === "faults" || part === "pairs")) {
     throw new Error(`${part} have one reference: give --against once`);
   }
-  if (values["update-docs"] && part === "day" && against[0] !== "etcd") {
-    throw new Error("day --update-docs publishes its first reference: begin --against with etcd");
+  if (values["update-docs"] && (part === "day" || part === "workloads") && against[0] !== "etcd") {
+    throw new Error(
+      `${part} --update-docs publishes its first reference: begin --against with etcd`,
+    );
   }
   if (part !== "faults" && (values.redirect || values.baseline !== undefined)) {
     throw new Error("--redirect and --baseline are only for faults");

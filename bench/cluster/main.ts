@@ -30,11 +30,13 @@ const STORE_ROWS: Readonly<Record<string, number>> = {
   "list-cold": 3,
   "put-index-flush": 11,
   "delete-prefix": 4,
-  "list-deleted": 2,
+  "list-deleted": 4,
+  queue: 4,
+  "lock-prefix": 4,
 };
 const PUBLISHED = [
   ...["get", "list-10000", "list-old-revision", "count", "watch-fanout", "put", "put-one-caller"],
-  ...["txn-update", "lease-renew", ...Object.keys(STORE_ROWS)],
+  ...["list-keys-only", "txn-batch", "txn-update", "lease-renew", ...Object.keys(STORE_ROWS)],
 ];
 const SETUP_SECONDS_PER_MEMBER = 3;
 /** Waiting for background work, and verification. */
@@ -125,8 +127,7 @@ export function measureTable(comparison: Comparison, names: readonly string[], m
   return table(headOf(comparison, measure), rows);
 }
 
-export async function runWorkloads(names: readonly string[], options: Options): Promise<string> {
-  const comparison = await compareWorkloads(names, options);
+function sectionOf(comparison: Comparison, names: readonly string[], options: Options): string {
   const { commands, members, keys, only } = options;
   const isBuild = commands.map(isEtcdx);
   const builds = among(comparison, (at) => at === 0 || isBuild[at] === true);
@@ -140,4 +141,13 @@ export async function runWorkloads(names: readonly string[], options: Options): 
   // Under saturation, the p99 mostly follows from the throughput.
   const shown = only === undefined ? tables.slice(0, -1) : tables;
   return [caption(conditions, comparison), ...shown].join("\n\n");
+}
+
+export async function runWorkloads(names: readonly string[], options: Options): Promise<string> {
+  const all = await compareWorkloads(names, options);
+  if (!options.updatesDocs || all.names.length <= 2) return sectionOf(all, names, options);
+  // Further references, such as the last release, are only printed.
+  console.log(`\n${sectionOf(all, names, options)}`);
+  const published = among(all, (at) => at < 2);
+  return sectionOf(published, names, options);
 }

@@ -24,7 +24,8 @@ function paceOf(name: string, { rounds, keys }: Options): Pace {
   if (name === "delete-prefix") return { warmUps: 0, rounds: rounds ?? 2, operations: 1 };
   if (name === "list-cold") return { warmUps: 1, rounds: rounds ?? 2, operations: 1 };
   // Each of these rounds first writes a tenth of the data set or more.
-  if (name === "list-deleted" || name === "count-new") return { warmUps: 3, rounds: rounds ?? 2 };
+  if (["list-deleted", "queue", "lock-prefix", "count-new"].includes(name))
+    return { warmUps: 3, rounds: rounds ?? 2 };
   return { warmUps: (rounds ?? ROUNDS) + 1, rounds: rounds ?? ROUNDS };
 }
 

@@ -1,22 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
-// The README's table of faults. It is derived from bench/fault-comparison.md, whose rows may run separately.
+// The README's table of faults. Each cell has the lowest and the highest value of its runs.
 
-import { partOf, rowsOf, table } from "../pages.ts";
-import { HEAD, valuesOf } from "./report.ts";
+import { rowsOf, table } from "../pages.ts";
+import type { Role } from "./comparisons.ts";
+import type { Outcome, View } from "./report.ts";
 
-/** The table with each flag's results, whose cells begin with them. */
-const PART_OF_FLAG = { "--early-apply": "early-all", "--redirect-clients": "redirect-all" };
+const ROLE_OF_FLAG = { "--early-apply": "early", "--redirect-clients": "redirecting" } as const;
 
-/** A column of the comparison, its name in the README, and its unit. */
-const FAILED = ["failed, %", "failed requests", "%"] as const;
-const SLOW = ["p99, ms", "a slow request (p99)", "ms"] as const;
-const GAP = ["watch gap, s", "the longest pause of a watch", "s"] as const;
+interface QuotedFigure {
+  readonly title: string;
+  readonly unit: string;
+  readonly digits: number;
+  readonly of: (view: View) => number;
+}
+
+const FAILED: QuotedFigure = {
+  title: "failed requests",
+  unit: "%",
+  digits: 1,
+  of: (view) => view.failedPercent,
+};
+const SLOW: QuotedFigure = {
+  title: "a slow request (p99)",
+  unit: "ms",
+  digits: 0,
+  of: (view) => view.p99Millis,
+};
+const GAP: QuotedFigure = {
+  title: "the longest pause of a watch",
+  unit: "s",
+  digits: 1,
+  of: (view) => view.watchGapMillis / 1000,
+};
 
 interface QuotedRow {
   readonly text: string;
-  readonly figures: readonly (typeof FAILED | typeof SLOW | typeof GAP)[];
+  readonly figures: readonly QuotedFigure[];
   /** The flag that improves it. */
-  readonly flag?: keyof typeof PART_OF_FLAG;
+  readonly flag?: keyof typeof ROLE_OF_FLAG;
 }
 
 /** The rows that the README quotes. */
@@ -33,21 +54,37 @@ export const QUOTED_ROWS = new Map<string, QuotedRow>([
   ],
   ["pause-leader", { text: "is paused", figures: [FAILED, GAP] }],
 ]);
-/** Their published figures are the medians of this many runs. */
+/** Their published figures need this many runs. */
 export const QUOTED_RUNS = 3;
 
-export function faultHeadline(page: string): string {
+export interface QuotedRun {
+  readonly name: string;
+  readonly role: Role;
+  readonly outcome: Outcome;
+}
+
+function rangeOf(runs: readonly QuotedRun[], { of, digits, unit }: QuotedFigure): string {
+  const values = runs.flatMap(({ outcome }) =>
+    outcome.kind === "measured" ? of(outcome.all) : [],
+  );
+  if (values.length < Math.max(runs.length, QUOTED_RUNS)) return "not measured";
+  const ends = [Math.min(...values), Math.max(...values)].map((it) => Number(it.toFixed(digits)));
+  return `${[...new Set(ends)].join("–")} ${unit}`;
+}
+
+/** The table `old`, with new rows for the faults of these runs. */
+export function faultHeadline(old: string, runs: readonly QuotedRun[]): string {
   const rows = [...QUOTED_ROWS].flatMap(([name, { text, figures, flag }]) =>
-    figures.map(([column, title, unit]) => {
-      /** A negative `server` counts from the end of a cell. */
-      const cell = (part: string, server: number): string => {
-        const row = rowsOf(partOf(page, part)).find(([first]) => first === name);
-        const value = Number(valuesOf(row?.[HEAD.indexOf(column)]).at(server));
-        return Number.isNaN(value) ? "not measured" : `${value} ${unit}`;
-      };
-      const part = flag === "--early-apply" ? PART_OF_FLAG[flag] : "all";
-      const flagged = flag ? `${cell(PART_OF_FLAG[flag], 0)} with \`${flag}\`` : "no flag applies";
-      return [`${text}: ${title}`, cell(part, -1), cell(part, -2), flagged];
+    figures.flatMap((figure) => {
+      const title = `${text}: ${figure.title}`;
+      const own = Map.groupBy(
+        runs.filter((run) => run.name === name),
+        ({ role }) => role,
+      );
+      if (own.size === 0) return rowsOf(old).filter(([first]) => first === title);
+      const cell = (role: Role) => rangeOf(own.get(role) ?? [], figure);
+      const flagged = flag ? `${cell(ROLE_OF_FLAG[flag])} with \`${flag}\`` : "no flag applies";
+      return [[title, cell("reference"), cell("subject"), flagged]];
     }),
   );
   return table(["The leader", "etcd", "etcdx", "etcdx with a flag"], rows);

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import { type Options, OUT_DIR } from "../options.ts";
-import { MACHINE, readPage, replacePart, table, updatePage } from "../pages.ts";
+import { MACHINE, replacePart, table, updatePage } from "../pages.ts";
 import { isEtcdx, shipped, withFlags } from "../servers.ts";
 import { balancedOrder } from "../statistics.ts";
 import { CASES, FAULTS, type FaultCase } from "./cases.ts";
@@ -18,7 +18,7 @@ import {
   type Role,
   type RowResult,
 } from "./comparisons.ts";
-import { faultHeadline, QUOTED_ROWS, QUOTED_RUNS } from "./headline.ts";
+import { faultHeadline, QUOTED_ROWS, QUOTED_RUNS, type QuotedRun } from "./headline.ts";
 import { medianOutcome } from "./median-outcome.ts";
 import { repeatUnsettled } from "./repeat.ts";
 import type { Outcome } from "./report.ts";
@@ -76,6 +76,7 @@ export function schedule(cases: readonly FaultCase[], options: Options): RowTria
 
 function publishRows(
   results: Results,
+  runs: readonly QuotedRun[],
   { commands, warmPuts, starts = 1, parallel = 1 }: Options,
 ): void {
   const warmUp = warmPuts === undefined ? "" : `, a warm-up of ${warmPuts} puts`;
@@ -89,7 +90,9 @@ function publishRows(
       table(["fault", "what happens"], faults, "---"),
     ),
   );
-  updatePage(README, (page) => replacePart(page, "faults", () => faultHeadline(readPage(PAGE))));
+  const complete = [...results.go, ...(results.early ?? [])].map(({ name }) => name);
+  const quoted = runs.filter(({ name }) => complete.includes(name));
+  updatePage(README, (page) => replacePart(page, "faults", (old) => faultHeadline(old, quoted)));
 }
 
 export function listFaults() {
@@ -143,7 +146,7 @@ export async function compareFaults(names: readonly string[], options: Options):
         record(trial, outcome, Math.round((performance.now() - startMs) / 1000));
       }
       // After each group, so that an interrupted run keeps its rows.
-      if (options.updatesDocs) publishRows(completeRows(), options);
+      if (options.updatesDocs) publishRows(completeRows(), ended as QuotedRun[], options);
     }
   } finally {
     console.log(`\n${formatComparisons(completeRows())}`);

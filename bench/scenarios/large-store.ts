@@ -31,7 +31,11 @@ export const largeStore: Scenario = {
       snapshot,
       `--data-dir=${dataDir}`,
     ]);
-    await (await startMember(context, { dataDir })).server.kill("SIGKILL");
+    // etcdx builds its index during the restore, and etcd at the start, so only the sum is comparable.
+    const restoredMs = performance.now();
+    const first = await startMember(context, { dataDir });
+    const firstReadMs = restore.millis + performance.now() - restoredMs;
+    await first.server.kill("SIGKILL");
 
     const startMs = performance.now();
     const { server, client } = await startMember(context, { dataDir });
@@ -46,7 +50,7 @@ export const largeStore: Scenario = {
     const saved = runProgram([...toolOf(command, "ctl"), ...save]);
     const puts = await putsUntil(server, keys, saved);
     return [
-      { row: "snapshot restore, ms", value: restore.millis },
+      { row: "snapshot restore and start, until the first read, ms", value: firstReadMs },
       { row: "snapshot restore: peak resident memory, MB", value: restore.residentMegabytes },
       { row: "restart until the first linearizable read, ms", value: restartMs },
       { row: "store file, MiB", value: fileBytes / 2 ** 20 },

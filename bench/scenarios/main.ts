@@ -9,35 +9,23 @@ import { comparisonTable, type Figure, startsText, violations } from "../report.
 import { isEtcdx } from "../servers.ts";
 import { newDirectory, repeatStarts, reportFailure } from "../starts.ts";
 import { balancedOrder, sum } from "../statistics.ts";
-import { archive } from "./archive.ts";
-import { bursts } from "./bursts.ts";
 import { clientThreads } from "./client-threads.ts";
 import { ctlGet } from "./ctl-get.ts";
 import { putFlood } from "./flood.ts";
 import { largeStore } from "./large-store.ts";
 import { maintenance } from "./maintenance.ts";
 import { memory } from "./memory.ts";
-import { nodeClient } from "./node-client.ts";
-import { raisedLimits } from "./raised-limits.ts";
-import { repair } from "./repair.ts";
 import { followerRestart } from "./restarts.ts";
 import type { Scenario } from "./scenario.ts";
 import { slowDisks } from "./slow-disk.ts";
-import { tlsReconnect } from "./tls-reconnect.ts";
 
 const SCENARIOS: readonly Scenario[] = [
   largeStore,
   maintenance,
   followerRestart,
-  repair,
-  bursts,
   putFlood,
-  tlsReconnect,
-  raisedLimits,
   memory,
-  archive,
   clientThreads,
-  nodeClient,
   ctlGet,
   ...slowDisks,
 ];

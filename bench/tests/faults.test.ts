@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { CASES } from "../faults/cases.ts";
 import { formatComparisons, mergeComparisons } from "../faults/comparisons.ts";
-import { faultHeadline } from "../faults/headline.ts";
+import { faultHeadline, type QuotedRun } from "../faults/headline.ts";
 import { schedule } from "../faults/main.ts";
 import { medianOutcome } from "../faults/median-outcome.ts";
 import { repeatUnsettled } from "../faults/repeat.ts";
@@ -116,23 +116,19 @@ test("the summary and marks of the manual follow from its tables", () => {
   const page = readPage("bench/fault-comparison.md");
   const order = CASES.map(({ name }) => name);
   expect(mergeComparisons(page, { go: [], kubernetes: [] }, order, "")).toBe(page);
-  expect(partOf(readPage("README.md"), "faults").trim()).toBe(faultHeadline(page));
 });
 
-test("the README has the figures of each server in its own column", () => {
-  const outcomes = {
-    reference: outcome({ failedPercent: 20 }),
-    subject: outcome({ failedPercent: 15.5 }),
-    redirecting: outcome({ failedPercent: 0.4 }),
-    early: outcome({ p99Millis: 7 }),
-  };
-  const names = ["partition-leader", "early-slow-wal-leader"] as const;
-  const [go, early] = [[{ name: names[0], outcomes }], [{ name: names[1], outcomes }]];
-  const page = mergeComparisons(EMPTY_PAGE, { go, early, kubernetes: [] }, names, "here");
-  const [, slow, , , partition, , pause] = rowsOf(faultHeadline(page));
-  expect(partition?.slice(1)).toEqual(["20 %", "15.5 %", "0.4 % with `--redirect-clients`"]);
-  expect(slow?.slice(1)).toEqual(["9 ms", "9 ms", "7 ms with `--early-apply`"]);
-  expect(pause).toContain("not measured");
+test("the README has the range of each server's runs, and keeps the rows of other faults", () => {
+  const runs = (name: string, role: QuotedRun["role"], ...percents: number[]) =>
+    percents.map((failedPercent) => ({ name, role, outcome: outcome({ failedPercent }) }));
+  const first = faultHeadline("", [
+    ...runs("partition-leader", "reference", 20, 18, 21.26),
+    ...runs("partition-leader", "subject", 15.5, 15.5, 15.5),
+    ...runs("partition-leader", "redirecting", 0.4, 0, 0),
+  ]);
+  const [crash, partition] = rowsOf(faultHeadline(first, runs("kill-leader", "subject", 1, 2)));
+  expect(partition?.slice(1)).toEqual(["18–21.3 %", "15.5 %", "0–0.4 % with `--redirect-clients`"]);
+  expect(crash?.[2]).toBe("not measured");
 });
 
 test("several runs give medians and the most lost leases, unless one has failed", () => {

@@ -93,36 +93,29 @@ function pageWithCurve(): string {
   );
 }
 
-test("the README has both clusters, and the worst row of each", () => {
-  const text = headline(pageWithCurve(), MACHINE);
-  const none = ["–", "–"];
-  expect(rowsOf(text).filter(([, small, , large]) => small !== large)).toEqual([
-    ["CPU time of all members, millicores", "140", "160", ...none],
-    ["Written to the disks, kB/s", "1,500", "900", ...none],
-    ["A slow write (p99), ms", ...none, "50", "20"],
-    ["A slow read (p99), ms", ...none, "1", "**12**"],
-    ["flushes of the device, 1/s", "30", "**90**", ...none],
-  ]);
-  expect(text).toMatch(/3 workloads is 3.00 times etcd's.* The worst workload, `y`, has 0.50./);
-});
-
-test("the README has only figures of one machine, and marks a worst row that is noisy", () => {
-  const page = pageWithCurve();
-  const changed = (from: string, to: string) => headline(page.replace(from, to), MACHINE);
-  expect(
-    rowsOf(changed(MACHINE, "2 × Z80"))
-      .flat()
-      .filter((cell) => /^\d/.test(cell)),
-  ).toEqual(["50", "20", "1"]);
-  expect(changed(process.versions.node, "26.0.0")).toBe(headline(page, MACHINE));
+test("the README has only figures with an interval that supports them", () => {
   const unknown = ratioCell([0.1, 0.4, 1.2]);
   expect(unknown).toMatch(/\), not known$/);
-  expect(changed("**12.00 (11.71–12.30)**", unknown)).toContain("**12** (uncertain)");
+  const text = headline(pageWithCurve().replace("**12.00 (11.71–12.30)**", unknown), MACHINE);
+  expect(rowsOf(text).filter(([title]) => !title?.startsWith("400 nodes"))).toEqual([
+    ["2,000 nodes: CPU time of all members, millicores", "600", "600", "1.00 (0.98–1.03)"],
+    ["2,000 nodes: a slow write (p99), ms", "50", "20", "0.40 (0.39–0.41)"],
+  ]);
+  expect(text).toContain(
+    "3 workloads is 3.00 (2.93–3.08) times etcd's. The worst workload, `y`, has 0.50 (0.49–0.51).",
+  );
+});
+
+test("the README has only figures of one machine", () => {
+  const page = pageWithCurve();
+  const changed = (from: string, to: string) => headline(page.replaceAll(from, to), MACHINE);
+  expect(rowsOf(changed(MACHINE, "2 × Z80"))).toEqual([]);
+  expect(changed(process.versions.node, "26.0.0")).toBe(headline(page, MACHINE));
 });
 
 test.each(["7 | 0", "0 | 7"])("the README shows the failed requests %s", (cells) => {
   const page = pageWithCurve().replaceAll("failed requests | 0 | 0", `failed requests | ${cells}`);
-  expect(rowsOf(headline(page, MACHINE)).at(-1)?.slice(3)).toEqual(cells.split(" | ").reverse());
+  expect(rowsOf(headline(page, MACHINE)).at(-1)?.slice(1, 3)).toEqual(cells.split(" | ").reverse());
 });
 
 test("each point of the chart is at the labels of its load and its value", () => {
@@ -215,7 +208,7 @@ test.each([
   ["--update-docs --only put", "--update-docs excludes --only"],
   ["faults --update-docs --seconds 2", "--update-docs excludes --seconds"],
   ["curve --update-docs --against etcdx", "--update-docs excludes --against"],
-  ["pauses --update-docs", "it has no --update-docs"],
+  ["pairs --update-docs", "it has no --update-docs"],
   ["curve --list --loads 400,0.5", "--loads must be positive whole numbers"],
   ["pairs --redirect", "are only for faults"],
   ["faults --against a,b", "faults have one reference"],

@@ -186,7 +186,7 @@ func measure(chosen workload, next order) result {
 func main() {
 	flag.Parse()
 	// Reads come first, so that they find the same history whichever workloads are selected.
-	workloads := slices.Concat(reads, watches, writes, leases)
+	workloads := slices.Concat(reads, watches, writes, afterDeletes, leases)
 	output := json.NewEncoder(os.Stdout)
 	if *list {
 		must(0, output.Encode(workloads))

@@ -21,7 +21,6 @@ var writes = []workload{
 	{"put-index-flush", "a put to a random key, in a round of as many puts as there are keys; 64 callers", 64, overwrites},
 	{"delete-prefix", "a delete of 50,000 keys; 1 caller", 1, prefixDeletes},
 	{"count-new", "a count of 10,000 of 20,000 keys that were just written; 4 callers", 4, newCounts},
-	{"list-deleted", "a list of 10,000 keys that were just deleted; 4 callers", 4, deletedLists},
 }
 
 // How many of a round's writes are read back.
@@ -147,7 +146,7 @@ func prefixDeletes(operations int) round {
 	return round{operate: operate}
 }
 
-// This and the next workload read changes that etcdx has not yet flushed to its key index.
+// Reads changes that etcdx has not yet flushed to its key index.
 func newCounts(int) round {
 	keys, length := newPrefix("counted"), *keyCount/10
 	keys.store(2*length, 0)
@@ -155,15 +154,5 @@ func newCounts(int) round {
 	return round{operate: func(client *clientv3.Client, number int) {
 		first := choose(number)
 		keys.list(client, first, first+length, clientv3.WithCountOnly())
-	}}
-}
-
-func deletedLists(int) round {
-	keys := newPrefix("emptied")
-	keys.store(*keyCount/10, 0)
-	must(clients[0].Delete(ctx, string(keys), clientv3.WithPrefix()))
-	return round{operate: func(client *clientv3.Client, _ int) {
-		left := must(client.Get(ctx, string(keys), clientv3.WithPrefix())).Count
-		expect(left == 0, "%d deleted keys are still there", left)
 	}}
 }
