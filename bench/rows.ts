@@ -35,7 +35,6 @@ function operation<Q, R>(
 }
 
 export const put = operation("put", true, KVService.put, (key) => ({ key, value }));
-export const get = operation("get", false, KVService.range, (key) => ({ key }));
 /** Waits neither for the disk nor for a quorum, only for the server's own work. */
 export const localRead = operation("serializable get", false, KVService.range, (key) => ({
   key,
