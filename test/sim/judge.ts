@@ -45,7 +45,7 @@ export class Judge implements SimJudge {
   readonly elections: ElectionChecker;
   readonly logs: LogChecker;
   readonly proposals: ProposalChecker;
-  readonly history = new KeyHistory();
+  readonly history: KeyHistory;
   readonly #world: SimWorld;
   readonly #coverage: Coverage;
   /** The digest of the state after an entry, from the first member checked. */
@@ -65,6 +65,7 @@ export class Judge implements SimJudge {
   constructor(world: SimWorld) {
     this.#world = world;
     this.#coverage = world.coverage;
+    this.history = new KeyHistory(world.age?.revision);
     this.elections = new ElectionChecker(world.coverage);
     this.proposals = new ProposalChecker(world.coverage);
     this.logs = new LogChecker(
@@ -189,7 +190,7 @@ export class Judge implements SimJudge {
   /** What any member commits, and may then apply, must be on the disks of a quorum. */
   #checkStored({ name, log }: SimMachine, { commit, term, leader, id }: BasicStatus): void {
     // The first entries of a cluster are committed by definition.
-    if (commit <= this.#world.founders.length) return;
+    if (commit <= (this.#world.age?.index ?? this.#world.founders.length)) return;
     const known = this.#world.machineOf(leader)?.member?.raft.basicStatus();
     if (leader !== id && known?.term === term && known.commit < commit)
       this.#coverage.saw("a follower committed before its leader");

@@ -70,7 +70,7 @@ export class Machine implements SimMachine {
     this.id = id;
     this.isFounder = isFounder;
     this.name = `m${number}`;
-    this.clock = new MachineClock(world.schedule);
+    this.clock = new MachineClock(world.schedule, world.age?.uptimeMs);
     this.random = new SeededRandom(world.random.intBelow(2 ** 32));
     this.log = new MemberLog(this.name);
     this.disk.makeDirectory(PATHS.snap);

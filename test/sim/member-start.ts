@@ -120,7 +120,7 @@ function join(machine: SimMachine, backend: Backend): OpenedMember {
   return { state, backend, found: undefined };
 }
 
-function optionsOf({ world }: SimMachine): StateOptions {
+export function optionsOf({ world }: SimMachine): StateOptions {
   return {
     wal: world.slowness ? SLOW_WAL_OPTIONS : WAL_OPTIONS,
     learnersMax: world.tuning.learnersMax,

@@ -76,11 +76,12 @@ function isBefore(a: Event, b: Event): boolean {
 export class MachineClock implements Clock {
   readonly #schedule: Schedule;
   /** Periods with the clock's rate, each with its start and the time shown then. */
-  readonly #spans = [{ fromMs: 0, shownMs: 0, rate: 1 }];
+  readonly #spans: { fromMs: number; shownMs: number; rate: number }[];
   /** The error of its wall clock, in milliseconds. */
   wallOffsetMs = 0;
 
-  constructor(schedule: Schedule) {
+  constructor(schedule: Schedule, uptimeMs = 0) {
+    this.#spans = [{ fromMs: 0, shownMs: uptimeMs, rate: 1 }];
     this.#schedule = schedule;
   }
 

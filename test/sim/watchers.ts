@@ -23,12 +23,13 @@ export class Watcher implements WatchSink {
   #member: SimMember | undefined;
   #stream: HubStream | undefined;
   /** The first revision that it has not seen. */
-  next = 2;
+  next: number;
   #resumes = 0;
 
   constructor(world: SimWorld, number: number) {
     this.#world = world;
     this.#number = number;
+    this.next = world.judge.history.revision + 1;
     this.#random = new SeededRandom(world.random.intBelow(2 ** 32));
   }
 

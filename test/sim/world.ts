@@ -6,7 +6,7 @@ import type { InitialMember } from "../../src/member/index.ts";
 import { SeededRandom } from "../support/harness/seeded-random.ts";
 import { LeaseLedger } from "./checkers/leases.ts";
 import { ProgressCheck } from "./checkers/progress.ts";
-import type { SimMember, SimWorld } from "./contracts.ts";
+import type { Age, SimMember, SimWorld } from "./contracts.ts";
 import { Coverage } from "./coverage.ts";
 import { expectThat, SimFailure } from "./failure.ts";
 import { BEYOND, type Fault, planFaults } from "./faults.ts";
@@ -16,6 +16,7 @@ import { LeaseClient } from "./lease-clients.ts";
 import { Lists } from "./lists.ts";
 import { Machine } from "./machine.ts";
 import { Network } from "./network.ts";
+import { drawAge, writeOldMember } from "./old-cluster.ts";
 import { Operator } from "./operator.ts";
 import { Schedule } from "./schedule.ts";
 import { planSlowness, SLOW_SEEDS, type Slowness, slowDown, slowTuning } from "./slowness.ts";
@@ -84,6 +85,7 @@ export class World implements SimWorld {
   readonly transcript: Transcript;
   readonly random: SeededRandom;
   readonly tuning: Tuning;
+  readonly age: Age | undefined;
   readonly founders: readonly InitialMember[];
   readonly machines: Machine[] = [];
   readonly network: Network;
@@ -107,6 +109,7 @@ export class World implements SimWorld {
 
   constructor(options: SimOptions, judge = (world: SimWorld): Judge => new Judge(world)) {
     this.random = new SeededRandom(options.seed);
+    this.age = drawAge(options.seed);
     this.transcript = new Transcript(options.trace ?? false, () => this.schedule.nowMs);
     const drawn = drawTuning(this.random, options.members);
     const isSlow = options.seed % SLOW_SEEDS === 0 && !options.faults && !options.members;
@@ -209,6 +212,8 @@ export class World implements SimWorld {
   }
 
   async run(): Promise<void> {
+    if (this.age !== undefined)
+      for (const machine of this.machines) await writeOldMember(machine, this.age);
     for (const machine of this.machines) this.startMember(machine.id);
     this.workload.start();
     if (this.slowness === undefined) this.#lists.start();

@@ -24,15 +24,20 @@ const textDecoder = new TextDecoder();
  * later reports, reads and watches are compared with it.
  */
 export class KeyHistory {
-  /** Changes of each revision; the first real one is 2. */
-  readonly #revisions: (readonly Known[])[] = [[], []];
+  /** Changes of each revision after the initial one. */
+  readonly #revisions = new Map<number, readonly Known[]>();
+  readonly #initialRevision: number;
   /** Changes of each key, ascending. */
   readonly #keys = new Map<string, Known[]>();
   /** The store's revision after each entry, from the first member that applied it. */
   readonly #revisionAt = new Map<number, number>();
 
+  constructor(initialRevision = 1) {
+    this.#initialRevision = initialRevision;
+  }
+
   get revision(): number {
-    return this.#revisions.length - 1;
+    return this.#initialRevision + this.#revisions.size;
   }
 
   /** A member has applied changes, directly after its earlier ones. */
@@ -47,7 +52,7 @@ export class KeyHistory {
   }
 
   #onRevision(name: string, main: number, events: readonly StoredEvent[]): void {
-    const known = this.#revisions[main];
+    const known = this.#revisions.get(main);
     const sums = events.map((event) => crc32c(event.kv) ^ (event.kind === "put" ? 1 : 0));
     if (known !== undefined) {
       expectThat(
@@ -58,11 +63,14 @@ export class KeyHistory {
       return;
     }
     expectThat(
-      main === this.#revisions.length,
+      main === this.revision + 1,
       "states are equal at equal index",
       () => `${name} made revision ${main} after ${this.revision}`,
     );
-    this.#revisions.push(events.map((event, at) => this.#learn(event, sums[at] ?? 0)));
+    this.#revisions.set(
+      main,
+      events.map((event, at) => this.#learn(event, sums[at] ?? 0)),
+    );
   }
 
   #learn(event: StoredEvent, sum: number): Known {
@@ -91,7 +99,7 @@ export class KeyHistory {
 
   /** The changes of one revision. */
   changesOf(revision: number): readonly Change[] {
-    return this.#revisions[revision] ?? [];
+    return this.#revisions.get(revision) ?? [];
   }
 
   /** The value of a key at a revision. */
@@ -114,8 +122,8 @@ export class KeyHistory {
   /** Changes of keys in [from, to) in the revisions from `first` to `last`. */
   changesIn(from: string, to: string, first: number, last: number): Change[] {
     const found: Change[] = [];
-    for (let revision = Math.max(first, 2); revision <= last; revision++) {
-      for (const change of this.#revisions[revision] ?? []) {
+    for (let revision = Math.max(first, this.#initialRevision + 1); revision <= last; revision++) {
+      for (const change of this.#revisions.get(revision) ?? []) {
         if (change.key >= from && change.key < to) found.push(change);
       }
     }

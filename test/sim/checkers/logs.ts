@@ -18,9 +18,10 @@ export class LogChecker {
   readonly #coverage: Coverage;
   readonly #entries = new Map<string, Known>();
   /** The terms of committed entries, by index. */
-  readonly #committed: number[] = [0];
+  readonly #committed = new Map<number, number>();
   /** The term of the member that first knew the entry to be committed, by index. */
-  readonly #committedIn: number[] = [0];
+  readonly #committedIn = new Map<number, number>();
+  #committedIndex = 0;
   readonly #logs: () => Iterable<MemberLog>;
   readonly #onCommitted: (entry: Entry) => void;
 
@@ -36,11 +37,7 @@ export class LogChecker {
 
   /** The highest index that any member knows to be committed. */
   get committedIndex(): number {
-    return this.#committed.length - 1;
-  }
-
-  committedTerm(index: number): number | undefined {
-    return this.#committed[index];
+    return this.#committedIndex;
   }
 
   /** The entry that this log has at the index, unless a snapshot has replaced it. */
@@ -76,7 +73,7 @@ export class LogChecker {
   #onReplaced(log: MemberLog, index: number, term: number): void {
     this.#coverage.saw("entries of a deposed leader were replaced");
     expectThat(
-      index > this.committedIndex || this.#committed[index] === term,
+      index > this.committedIndex || this.#committed.get(index) === term,
       "log matching",
       () => `${log.name} replaces the committed entry ${index}`,
     );
@@ -84,9 +81,9 @@ export class LogChecker {
 
   /** The commit index of a member in term `knownIn` has advanced. */
   onCommit(log: MemberLog, from: number, to: number, knownIn: number): void {
-    for (let index = from + 1; index <= to; index++) {
+    for (let index = Math.max(from + 1, log.base); index <= Math.min(to, log.lastIndex); index++) {
       const term = log.term(index);
-      const known = this.#committed[index];
+      const known = this.#committed.get(index);
       // Entries replaced by a snapshot are not in the log: the states are compared instead.
       if (term === undefined) continue;
       if (known !== undefined) {
@@ -96,8 +93,9 @@ export class LogChecker {
           () => `entry ${index} was committed in term ${known}, and again in term ${term}`,
         );
       } else {
-        this.#committed[index] = term;
-        this.#committedIn[index] = knownIn;
+        this.#committed.set(index, term);
+        this.#committedIn.set(index, knownIn);
+        this.#committedIndex = Math.max(this.#committedIndex, index);
         this.#checkLaterLeaders(index, term);
         const first = this.#entries.get(`${index}/${term}`);
         if (first !== undefined) this.#onCommitted(first.entry);
@@ -115,15 +113,14 @@ export class LogChecker {
 
   /** A new leader must have all entries that were committed in earlier terms. */
   onElected(log: MemberLog): void {
-    for (let index = this.committedIndex; index > log.base; index--) {
-      const term = this.#committed[index];
-      if (term !== undefined && this.#leadsLater(log, index)) this.#expectHeld(log, index, term);
+    for (const [index, term] of this.#committed) {
+      if (this.#leadsLater(log, index)) this.#expectHeld(log, index, term);
     }
   }
 
   /** A leader of an earlier term may continue for a while, and may even win its election late. */
   #leadsLater(log: MemberLog, index: number): boolean {
-    return (log.leadsTerm ?? 0) > (this.#committedIn[index] ?? 0);
+    return (log.leadsTerm ?? 0) > (this.#committedIn.get(index) ?? 0);
   }
 
   #expectHeld(log: MemberLog, index: number, term: number): void {

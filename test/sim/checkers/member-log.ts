@@ -22,28 +22,31 @@ export class MemberLog {
   commit = 0;
   /** The last entry of the latest commit that the store has begun. */
   storeIndex = 0;
-  readonly #terms: number[] = [];
+  /** An array cannot have indexes beyond 2^32. */
+  readonly #terms = new Map<number, number>();
+  #lastEntry = 0;
 
   constructor(name: string) {
     this.name = name;
   }
 
   get lastIndex(): number {
-    return Math.max(this.base, this.#terms.length - 1);
+    return Math.max(this.base, this.#lastEntry);
   }
 
   term(index: number): number | undefined {
-    return index === this.base ? this.baseTerm : this.#terms[index];
+    return index === this.base ? this.baseTerm : this.#terms.get(index);
   }
 
   /** Stores an entry; if it replaces one, truncates the log after it. */
   append(index: number, term: number): void {
-    this.truncate(this.#terms[index] === term ? index : index - 1);
-    this.#terms[index] = term;
+    this.truncate(this.#terms.get(index) === term ? index : index - 1);
+    this.#terms.set(index, term);
+    this.#lastEntry = index;
   }
 
   truncate(lastIndex: number): void {
-    if (this.#terms.length > lastIndex + 1) this.#terms.length = lastIndex + 1;
+    while (this.#lastEntry > lastIndex) this.#terms.delete(this.#lastEntry--);
     this.safeIndex = Math.min(this.safeIndex, lastIndex);
   }
 
@@ -51,7 +54,7 @@ export class MemberLog {
    * Entries and the hard state, if any, are durable; some entries may have been replaced already.
    */
   safe(entries: readonly Entry[], hardState: HardState | undefined): void {
-    const last = entries.findLast(({ index, term }) => this.#terms[index] === term);
+    const last = entries.findLast(({ index, term }) => this.#terms.get(index) === term);
     if (last !== undefined) this.safeIndex = Math.max(this.safeIndex, last.index);
     if (hardState === undefined) return;
     this.safeTerm = hardState.term;
@@ -60,7 +63,8 @@ export class MemberLog {
 
   /** A snapshot has replaced the log. */
   restore(index: number, term: number): void {
-    this.#terms.length = 0;
+    this.#terms.clear();
+    this.#lastEntry = 0;
     this.base = index;
     this.baseTerm = term;
     this.safeIndex = Math.max(index, 0);
@@ -68,10 +72,11 @@ export class MemberLog {
 
   /** The log as it was read at a start. */
   reread(base: number, baseTerm: number, terms: readonly { index: number; term: number }[]): void {
-    this.#terms.length = 0;
+    this.#terms.clear();
+    this.#lastEntry = terms.at(-1)?.index ?? 0;
     this.base = base;
     this.baseTerm = baseTerm;
-    for (const { index, term } of terms) this.#terms[index] = term;
+    for (const { index, term } of terms) this.#terms.set(index, term);
     this.safeIndex = this.lastIndex;
     this.leadsTerm = undefined;
   }
