@@ -11,6 +11,7 @@ import { GrpcCode, rpcErrors } from "../api/rpc-errors.ts";
 import { Client } from "./client.ts";
 import { Connection } from "./connection.ts";
 import { ClientOptionsError, RpcError } from "./errors.ts";
+import { grpcTransport } from "./grpc-transport.ts";
 import type { AttemptFailure } from "./options.ts";
 import { rangeStream } from "./range-stream.ts";
 import { WatchStream } from "./watch-stream.ts";
@@ -297,4 +298,20 @@ describe.each(transports)("on $transport", ({ on }) => {
       await expect(run()).rejects.toThrow("rpc error: code = PermissionDenied desc = no");
     });
   });
+});
+
+test("grpc-js changes its connection before the stream IDs run out, and sends each write once", async () => {
+  const [callsMax, writers, rounds] = [5, 3, 6];
+  const dialer = vi.fn(grpcTransport({}, callsMax));
+  const server = await FakeServer.start();
+  const client = new Client({ dialer, endpoints: [server.endpoint] });
+  onTestFinished(() => {
+    client.close();
+    server.stop();
+  });
+  server.answer(KVService.put, {});
+  for (let round = 0; round < rounds; round++)
+    await Promise.all(Array.from({ length: writers }, () => client.call(KVService.put, { key })));
+  expect(server.take()).toHaveLength(writers * rounds);
+  expect(dialer.mock.calls.length).toBeGreaterThanOrEqual((writers * rounds) / callsMax);
 });

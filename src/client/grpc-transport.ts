@@ -24,6 +24,11 @@ import {
   type Transport,
 } from "./transport.ts";
 
+/**
+ * A connection has 2^30 stream IDs. After the last one, grpc-js keeps the connection and fails every call,
+ * so a link ends before that. The margin is for interceptors that repeat calls.
+ */
+const CALLS_MAX = 2 ** 29;
 const NEW_SOCKETS = "net.client.socket";
 /** One for all captures: a dial that starts within another one belongs only to the inner one. */
 const scope = new AsyncLocalStorage<object>();
@@ -58,11 +63,12 @@ export interface GrpcOptions {
   readonly interceptors?: readonly Grpc.Interceptor[] | undefined;
 }
 
-/** The transport on `@grpc/grpc-js`, which this loads. */
-export function grpcTransport(options: GrpcOptions = {}): Transport {
+/** The transport on `@grpc/grpc-js`, which this loads. A connection takes `callsMax` calls. */
+export function grpcTransport(options: GrpcOptions = {}, callsMax = CALLS_MAX): Transport {
   const grpc = loadGrpc();
   registerResolver(grpc);
-  return (route, settings, events) => new GrpcLink(grpc, options, route, settings, events);
+  return (route, settings, events) =>
+    new GrpcLink(grpc, options, route, settings, events, callsMax);
 }
 
 /** A channel that is used for a single connection. */
@@ -78,6 +84,7 @@ class GrpcLink implements Link {
   #client: Grpc.Client | undefined;
   #stopCapture = (): void => {};
   #setRef = (_isRef: boolean): void => {};
+  #callsLeft: number;
   #problem: string | undefined;
   #state: "connecting" | "ready" | "ended" = "connecting";
 
@@ -87,7 +94,9 @@ class GrpcLink implements Link {
     route: Route,
     settings: LinkSettings,
     events: LinkEvents,
+    callsMax: number,
   ) {
+    this.#callsLeft = callsMax;
     this.#grpc = grpc;
     this.#route = route;
     this.#events = events;
@@ -124,6 +133,10 @@ class GrpcLink implements Link {
 
   start(request: CallRequest, sink: ResponseSink): LinkCall {
     const call = new GrpcCall(sink, this.#hasInterceptors);
+    if (this.#state === "ready" && this.#callsLeft-- === 0) {
+      this.#end();
+      this.#events.onEnd("the connection has used up its stream IDs");
+    }
     if (this.#state === "ready" && this.#client) call.start(this.#grpc, this.#client, request);
     else call.end("unsent");
     return call;
