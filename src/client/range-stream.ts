@@ -9,6 +9,7 @@ import {
 import type { KeyValue } from "../api/gen/mvccpb.ts";
 import type { Init } from "../api/message-codec.ts";
 import { GrpcCode } from "../api/rpc-errors.ts";
+import { timerDelay } from "../base/timer-delay.ts";
 import type { Client } from "./client.ts";
 import { RpcError } from "./errors.ts";
 import type { CallOptions } from "./options.ts";
@@ -67,7 +68,7 @@ export async function* rangePieces(
   const pieces = answers(client, request, { signal: stop.signal });
   try {
     for (;;) {
-      const timer = setTimeout(() => stop.abort(), patienceMs);
+      const timer = setTimeout(() => stop.abort(), timerDelay(patienceMs));
       const piece = await pieces.next().finally(() => clearTimeout(timer));
       if (piece.done === true) return;
       yield piece.value.kvs;

@@ -57,3 +57,8 @@ test("with a limit of 0, the head is enough", async () => {
   const { headers } = await get((socket) => socket.write(bytes), { bodyBytesMax: 0 });
   expect(headers["x-id"]).toBe("7");
 });
+
+test("a timeout beyond the maximum of Node's timers lets the response arrive", async () => {
+  const respond = (socket: Socket): void => void socket.end(message(Buffer.from(TEXT)));
+  expect(await get(respond, { timeoutMs: 2 ** 33 })).toMatchObject({ status: 200 });
+});

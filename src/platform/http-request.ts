@@ -7,6 +7,7 @@ import { request as secureRequest } from "node:https";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
+import { timerDelay } from "../base/timer-delay.ts";
 import type { UrlAddress } from "../base/url-address.ts";
 import { socketLookup } from "./name-resolver.ts";
 import { verifyServer } from "./tls/verify-server.ts";
@@ -42,7 +43,7 @@ export interface HttpResponse {
 export async function httpRequest(options: HttpRequest): Promise<HttpResponse> {
   const { address, path, method = "GET", headers = {}, tls, agent = false } = options;
   const { timeoutMs, bodyBytesMax = BODY_BYTES_MAX, onConnect } = options;
-  const signal = AbortSignal.timeout(timeoutMs);
+  const signal = AbortSignal.timeout(timerDelay(timeoutMs));
   const common = { ...address, path, method, headers, agent, signal, lookup: socketLookup };
   // An agent must not resume a session, which has no chain to verify.
   const secure = tls && { ...tls, ...common, session: undefined };

@@ -30,10 +30,12 @@ test("it can be taken back at any time", () => {
   expect(run).not.toHaveBeenCalled();
 });
 
-test("what comes every 60 days does not come at once", () => {
+test("what comes every 60 days comes no more often, until its own run cancels it", () => {
   const run = vi.fn();
   const cancel = systemTimers.every(60 * DAY_MS, run);
-  vi.advanceTimersByTime(20 * DAY_MS);
-  expect(run).not.toHaveBeenCalled();
-  cancel();
+  vi.advanceTimersByTime(120 * DAY_MS - 1);
+  expect(run).toHaveBeenCalledOnce();
+  run.mockImplementation(cancel);
+  vi.advanceTimersByTime(365 * DAY_MS);
+  expect(run).toHaveBeenCalledTimes(2);
 });

@@ -53,7 +53,7 @@ export const SHARED_MAX = 1024;
 export const CALLERS_MAX = 4096;
 const CALLER_BITS = 12;
 
-/** `second` of a call without a deadline. */
+/** `second` of a call without a deadline, or with one beyond 49 days, which only the client thread enforces. */
 export const NO_TIMEOUT = 0xffff_ffff;
 
 export function methodAndCaller(method: number, caller: number): number {

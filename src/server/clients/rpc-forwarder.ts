@@ -129,7 +129,7 @@ export class RpcForwarder {
     const leftMs =
       deadlineMs === undefined
         ? NO_TIMEOUT
-        : Math.min(Math.max(Math.ceil(deadlineMs - this.#nowMs()), 0), NO_TIMEOUT - 1);
+        : Math.min(Math.max(Math.ceil(deadlineMs - this.#nowMs()), 0), NO_TIMEOUT);
     const both = methodAndCaller(method, this.#callerOf(call));
     this.#requests.write(kind, id, both, leftMs, request);
     return id;

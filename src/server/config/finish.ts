@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { timerDelay } from "../../base/timer-delay.ts";
 import { isSecure, joinUrls, type MemberUrl, parseMemberUrls } from "../../cluster-urls/index.ts";
 import { readAudit } from "./audit-config.ts";
 import { readAuthToken } from "./auth-token.ts";
@@ -206,7 +207,7 @@ function readTracing(settings: Settings): TracingConfig | undefined {
 
 /** Like etcd, silently replaces a shorter timeout between members by the default. */
 function atLeastDefault(milliseconds: number): number {
-  return Math.max(milliseconds, RAFT_TIMEOUT_MS_MIN);
+  return timerDelay(Math.max(milliseconds, RAFT_TIMEOUT_MS_MIN));
 }
 
 function readNumbers(settings: Settings) {

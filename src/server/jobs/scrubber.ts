@@ -14,8 +14,6 @@ import {
 import type { MvccStore } from "../../core/mvcc/index.ts";
 
 const CALLER = "jobs/scrubber.ts";
-/** Node's timers cannot wait longer than 24 days. */
-const INTERVAL_MS_MAX = 2 ** 31 - 1;
 /** A member that has just started has more urgent work. */
 const FIRST_PASS_DELAY_MS = 60_000;
 /** A small store does not take all day, so that a member that restarts often still finishes. */
@@ -93,7 +91,7 @@ export class Scrubber {
       if (backend.finding) logger.log("error", CALLER, "scrubbed the store; it is corrupt", fields);
       else logger.log("info", CALLER, "scrubbed the store; it is intact", fields);
       if (intervalMs === 0) return;
-      await work.pause(Math.min(intervalMs - tookMs, INTERVAL_MS_MAX));
+      await work.pause(intervalMs - tookMs);
     }
   }
 

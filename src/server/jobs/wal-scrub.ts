@@ -9,8 +9,8 @@ import { WalError } from "../../core/wal/index.ts";
 const CALLER = "jobs/wal-scrub.ts";
 /** A step reads a megabyte. */
 const STEP_PAUSE_MS = 100;
-/** Longer timers overflow. */
-const INTERVAL_MS_MAX = 2 ** 31 - 1;
+/** The largest bound of a random number. */
+const JITTER_MS_MAX = 2 ** 32;
 
 export interface WalScrubOptions {
   /** The longest time between two passes. */
@@ -31,10 +31,11 @@ export interface WalScrubOptions {
  */
 export function scrubWalPeriodically(options: WalScrubOptions): Cancel {
   const { pass, canRejoin, failed, random, timers, logger } = options;
-  const halfMs = Math.ceil(Math.min(options.intervalMs, INTERVAL_MS_MAX - 1) / 2);
+  const halfMs = Math.ceil(options.intervalMs / 2);
   let steps: Generator<void> | undefined;
   // Members that started together must not stop together.
-  const nextPass = (): Cancel => timers.after(halfMs + random.intBelow(halfMs), step);
+  const nextPass = (): Cancel =>
+    timers.after(halfMs + random.intBelow(Math.min(halfMs, JITTER_MS_MAX)), step);
   let cancel = nextPass();
 
   function step(): void {

@@ -2,12 +2,14 @@
 // Node's timers turn delays over 24.8 days into a millisecond, with a warning.
 
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { KVService, type WatchResponse, WatchService } from "../../../src/api/gen/etcdserverpb.ts";
+import { TestCluster } from "../../support/harness/cluster.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
 import { runOther } from "../golden/run-ctl.ts";
 
 const LONG = "1000h";
@@ -57,3 +59,44 @@ test.runIf(orLeftOut(command !== undefined, "our server is not built"))(
     }
   },
 );
+
+test("members and commands work with timeouts and intervals of many days", async () => {
+  const directory = tempDir();
+  const durations = [
+    "raft-read-timeout",
+    "raft-write-timeout",
+    "backup-interval",
+    "archive-interval",
+    "backend-batch-interval",
+    "auto-compaction-retention",
+    "corrupt-check-time",
+    "compact-hash-check-time",
+    "scrub-interval",
+    "downgrade-check-time",
+  ];
+  const cluster = await TestCluster.start([command, command], directory, {
+    args: [
+      ...durations.map((name) => `--${name}=8760h`),
+      "--archive",
+      `--backup-dir=${directory}/backups`,
+    ],
+  });
+  onTestFinished(() => cluster.dispose());
+  const flags = [
+    `--endpoints=${cluster.endpoints[0]}`,
+    `--command-timeout=${LONG}`,
+    `--dial-timeout=${LONG}`,
+  ];
+  for (const words of [
+    ["put", "/k", "v"],
+    ["ls", "/"],
+  ]) {
+    const { code, stderr } = await runOther(
+      [process.execPath, join(ctl, "../etcdx"), "ctl"],
+      [...flags, ...words],
+    );
+    expect(stderr).not.toContain("TimeoutOverflowWarning");
+    expect(code, stderr).toBe(0);
+  }
+  for (const { log } of cluster.processes) expect(log).not.toContain("TimeoutOverflowWarning");
+});
