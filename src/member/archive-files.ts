@@ -2,7 +2,7 @@
 
 import { basename, join } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
-import { type Segment, TIMELINE_PATTERN } from "../core/archive/index.ts";
+import { type Segment, TIMELINE_PATTERN, type TimelineId } from "../core/archive/index.ts";
 
 /** A subdirectory, so that listing the backups stays fast. */
 export const ARCHIVE_NAME = "archive";
@@ -39,12 +39,16 @@ export function segmentNamesFrom(unixMs: number): string {
   return `etcd-${new Date(unixMs).toISOString().replaceAll(":", "")}`;
 }
 
-/** The segments in these directories, by their first index. */
-export function listArchive(disk: Disk, ...directories: readonly string[]): SegmentFile[] {
-  return directories
-    .flatMap((directory) =>
-      disk.list(directory).flatMap((name) => segmentAt(join(directory, name)) ?? []),
-    )
+/**
+ * The segments in a directory, by their first index. With `timeline`, only the names with that ID are
+ * parsed: earlier timelines never expire, and can have most of the files.
+ */
+export function listArchive(disk: Disk, directory: string, timeline?: TimelineId): SegmentFile[] {
+  const part = timeline === undefined ? "" : `Z-${timeline}-`;
+  return disk
+    .list(directory)
+    .filter((name) => name.includes(part))
+    .flatMap((name) => segmentAt(join(directory, name)) ?? [])
     .sort((a, b) => a.firstIndex - b.firstIndex);
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   type Base,
@@ -7,8 +8,9 @@ import {
   expiredSegments,
   gapsOf,
   type Segment,
+  SegmentIndex,
   TimeMarks,
-  windowOf,
+  withWindows,
 } from "./index.ts";
 
 /** Each entry is a put, and takes a millisecond. */
@@ -32,7 +34,7 @@ test.each([
   ["an unknown revision at the end", [segment(11, 20), segment(21, 30, { revision: 0 })], 20],
   ["an unknown revision before", [segment(11, 20, { revision: 0 }), segment(21, 30)], 30],
 ])("the window of a backup with %s", (_, segments, revision) => {
-  expect(windowOf(base(10), segments).revision).toBe(revision);
+  expect(withWindows([base(10)], segments)[0]?.window.revision).toBe(revision);
 });
 
 test("a chain starts after the last gap", () => {
@@ -78,4 +80,66 @@ test("a mark that replaces a late or much earlier one is late", () => {
     { index: 2, earliestMs: 0 },
     { index: 4, earliestMs: 10_000 },
   ]);
+});
+
+const anyIndex = fc.integer({ min: 1, max: 30 });
+const anySegments = fc
+  .array(
+    fc.tuple(
+      anyIndex,
+      fc.nat(12),
+      fc.constantFrom<Partial<Segment>>(
+        {},
+        {},
+        { revision: 0 },
+        { revision: 15 },
+        { timeline: "2" },
+      ),
+    ),
+    { maxLength: 30, size: "max" },
+  )
+  .map((all) =>
+    all
+      .sort(([a], [b]) => a - b)
+      .map(([first, more, change]) => segment(first, first + more, change)),
+  );
+
+test("the index finds the same segments as a search of all", () => {
+  fc.assert(
+    fc.property(anySegments, anyIndex, fc.nat(5), (segments, first, more) => {
+      expect([...new SegmentIndex(segments).overlapping(first, first + more)]).toEqual(
+        segments.filter((each) => each.lastIndex >= first && each.firstIndex <= first + more),
+      );
+    }),
+  );
+});
+
+test("the window of a backup does not depend on the other backups", () => {
+  const anyBase = fc
+    .tuple(anyIndex, fc.nat(2))
+    .map(([index, lag]) => base(index, { revision: index - lag }));
+  fc.assert(
+    fc.property(anySegments, fc.array(anyBase), (segments, bases) => {
+      expect(withWindows(bases, segments)).toEqual(
+        bases.flatMap((one) => withWindows([one], segments)),
+      );
+    }),
+  );
+});
+
+test.each([
+  ["one chain", false],
+  ["a gap before each", true],
+])("the windows of a year's daily backups with %s visit a segment a few times", (_, hasGaps) => {
+  let visits = 0;
+  const segments = Array.from({ length: 3650 }, (_, at) => ({
+    ...segment(at + 1, at + 1),
+    get lastIndex() {
+      visits++;
+      return at + 1;
+    },
+  })).filter((_, at) => !hasGaps || at % 10 < 9);
+  const bases = Array.from({ length: 365 }, (_, at) => base(10 * at));
+  expect(withWindows(bases, segments)[0]?.window.index).toBe(hasGaps ? 9 : 3650);
+  expect(visits).toBeLessThan(5 * segments.length);
 });

@@ -3,6 +3,7 @@
 // A chain is a backup and the segments that continue it without a gap. Only file names are used here.
 
 import type { Segment } from "./segment.ts";
+import { SegmentIndex } from "./segment-index.ts";
 import type { TimelineId } from "./timeline-id.ts";
 
 /** The state after an entry. */
@@ -39,18 +40,48 @@ function canReachEnd({ index, revision }: Position, segment: Segment): boolean {
   return segment.revision === 0 || (added >= 0 && added <= segment.lastIndex - index);
 }
 
-/** `segments` are ordered by their first index. */
-export function windowOf(base: Base, segments: readonly Segment[]): Window {
-  let end: Window = { index: base.index, revision: base.revision, unixMs: base.unixMs };
-  let reached = base.index;
-  for (const segment of segments) {
+/**
+ * The backups with their windows. `segments` are ordered by their first index. The chains are followed
+ * from the last backup to the first, each only until it joins a later one, so the work is linear.
+ */
+export function withWindows<B extends Base>(
+  bases: readonly B[],
+  segments: readonly Segment[],
+): (B & { readonly window: Window })[] {
+  const found = bases.map((base) => {
+    const { index, revision, unixMs } = base;
+    return { ...base, window: { index, revision, unixMs } };
+  });
+  const byTimeline = Map.groupBy(segments, ({ timeline }): Base["timeline"] => timeline);
+  for (const [timeline, own] of Map.groupBy(found, (base) => base.timeline)) {
+    const index = new SegmentIndex(byTimeline.get(timeline) ?? []);
+    const ends = new Map<Segment, Window>();
+    for (const base of own.sort(byPosition).reverse())
+      base.window = followChain(base.window, index, ends);
+  }
+  return found;
+}
+
+/** @param ends of the chains so far, by their first segment that has a revision; this chain is added */
+function followChain(
+  start: Window,
+  segments: SegmentIndex<Segment>,
+  ends: Map<Segment, Window>,
+): Window {
+  let [end, reached] = [start, start.index];
+  let first: Segment | undefined;
+  for (const segment of segments.overlapping(start.index + 1, Infinity)) {
     if (segment.firstIndex > reached + 1) break;
     const { lastIndex: index, revision, unixMs } = segment;
-    if (segment.timeline !== base.timeline || index <= reached) continue;
-    if (!canReachEnd(end, segment)) continue;
+    if (index <= reached || !canReachEnd(end, segment)) continue;
     reached = index;
-    if (revision !== 0) end = { index, revision, unixMs };
+    if (revision === 0) continue;
+    first ??= segment;
+    const known = ends.get(segment);
+    end = known ?? { index, revision, unixMs };
+    if (known !== undefined) break;
   }
+  if (first !== undefined) ends.set(first, end);
   return end;
 }
 
@@ -69,13 +100,13 @@ export function gapsOf(bases: readonly Base[], segments: readonly Segment[]): Ga
   const [first = Infinity, last = 0] = [segments[0]?.firstIndex, segments.at(-1)?.firstIndex];
   const gaps: Gap[] = [];
   let end: Window | undefined;
-  for (const base of bases.toSorted(byPosition)) {
+  for (const base of withWindows(bases, segments).sort(byPosition)) {
     const { index, revision, unixMs } = base;
     if (end && index <= end.index) continue;
     const isInside = end && first <= end.index + 1 && end.index + 1 < last;
     if (end && isInside && revision > end.revision + 1)
       gaps.push({ firstRevision: end.revision + 1, lastRevision: revision - 1, unixMs });
-    end = windowOf(base, segments);
+    end = base.window;
   }
   return gaps;
 }

@@ -33,7 +33,7 @@ export {
   hasNext,
   type Position,
   type Window,
-  windowOf,
+  withWindows,
 } from "./chains.ts";
 export {
   conflictAmong,
@@ -55,6 +55,7 @@ export {
   type SegmentBody,
   SegmentError,
 } from "./segment.ts";
+export { SegmentIndex } from "./segment-index.ts";
 export { LATE_MS, type TimeMark, TimeMarks } from "./time-marks.ts";
 export {
   clusterOf,

@@ -11,12 +11,13 @@ import {
   type Base,
   continues,
   type Position,
+  SegmentIndex,
   type TimelineId,
   type TimelineSpan,
   TimelineSpans,
   type Window,
-  windowOf,
   withSuperseded,
+  withWindows,
 } from "../../core/archive/index.ts";
 import { BoltReader, type ByteSource } from "../../core/bolt/index.ts";
 import {
@@ -96,17 +97,19 @@ export async function readCatalog(
     paths.flatMap((path) => segmentAt(path) ?? []).sort((a, b) => a.firstIndex - b.firstIndex),
     backups.flatMap(({ record }) => record?.timeline ?? []),
   );
-  const bases: ChainBase[] = [];
+  const index = new SegmentIndex(segments);
+  const placed: Omit<ChainBase, "window">[] = [];
   for (const backup of backups) {
     const { path, unixMs = 0, record, recorded } = backup;
     const known = positionInName(basename(path)) ?? positionOfTruncated(backup);
     if (known === undefined && backup.revision === undefined) continue;
     const position =
-      known ?? (await listing.inspect(backup, (file) => positionInFile(file, backup, segments)));
+      known ?? (await listing.inspect(backup, (file) => positionInFile(file, backup, index)));
     const base = { ...position, timeline: record?.timeline ?? position.timeline, path, unixMs };
     const { fingerprint, memberId } = recorded ?? {};
-    bases.push({ ...base, fingerprint, memberId, window: windowOf(base, segments) });
+    placed.push({ ...base, fingerprint, memberId });
   }
+  const bases = withWindows(placed, segments);
   const { origins, warnings } = await readOrigins(listing);
   const timelines = new TimelineSpans(bases).addSegments(segments).list(origins);
   const ignored = paths.filter((path) => /\.seg\b/.test(basename(path)) && !segmentAt(path));
@@ -174,7 +177,7 @@ function directoryListing(disk: Disk, directory: string): Listing {
   };
 }
 
-function positionInFile(file: ByteSource, backup: BackupInfo, segments: Catalog["segments"]) {
+function positionInFile(file: ByteSource, backup: BackupInfo, segments: SegmentIndex<SegmentFile>) {
   const reader = new BoltReader(file);
   const position = databasePosition(reader);
   if (backup.record !== undefined) return { ...position, timeline: backup.record.timeline };
@@ -189,16 +192,18 @@ function timelineOf(
   position: Position,
   unixMs: number,
   isMember: (id: bigint) => boolean,
-  segments: Catalog["segments"],
+  segments: SegmentIndex<SegmentFile>,
 ): TimelineId | undefined {
   const fits = (each: SegmentFile): boolean =>
     continues(position, each) ||
     (each.lastIndex === position.index && each.revision === position.revision);
-  const fitting = segments.filter((each) => fits(each) && isMember(each.memberId));
+  const fitting = [...segments.overlapping(position.index, position.index + 1)].filter(
+    (each) => fits(each) && isMember(each.memberId),
+  );
   const candidates = new Set(fitting.map(({ timeline }) => timeline));
   if (candidates.size < 2) return [...candidates][0];
   const [running, other] = new TimelineSpans([])
-    .addSegments(segments)
+    .addSegments(segments.all)
     .list([])
     .filter(
       ({ timeline, firstMs, lastMs }) =>

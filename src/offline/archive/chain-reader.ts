@@ -21,6 +21,7 @@ import {
   hasNext,
   type Position,
   type SegmentBody,
+  SegmentIndex,
   type TimeMark,
 } from "../../core/archive/index.ts";
 import type { Entry } from "../../core/raft/index.ts";
@@ -60,7 +61,7 @@ export class ChainReader {
   readonly #branch: number | undefined;
   readonly #isLegacy: boolean;
   readonly #cache: SegmentCache;
-  #own: Catalog["segments"];
+  #own: SegmentIndex<SegmentFile>;
   /** Whether `#branch` has been entered, so that segments of the other branch are expected. */
   #isInBranch = false;
 
@@ -69,10 +70,11 @@ export class ChainReader {
     this.#all = catalog.segments;
     this.#branch = catalog.branch;
     this.#isLegacy = catalog.isLegacy;
-    this.#own = catalog.segments.filter(
+    const own = catalog.segments.filter(
       ({ timeline, lastIndex }) => timeline === base.timeline && lastIndex >= base.index,
     );
-    this.#cache = new SegmentCache(disk, this.#own, identities);
+    this.#own = new SegmentIndex(own);
+    this.#cache = new SegmentCache(disk, own, identities);
   }
 
   /**
@@ -84,7 +86,7 @@ export class ChainReader {
     const start = { ...this.#base, fingerprint: this.#base.fingerprint ?? 0 };
     const { index, path } = start;
     let found: { file: SegmentFile; fingerprint: number; appliedMs: number }[] = [];
-    for (const file of this.#own.filter(({ firstIndex }) => firstIndex <= index + 1)) {
+    for (const file of this.#own.overlapping(index, index + 1)) {
       const body = await this.#read(file, start);
       if (typeof body === "string") continue;
       const mark = body.marks.find((each) => each.index >= index);
@@ -113,7 +115,7 @@ export class ChainReader {
     this.#cache.dropBefore(at.index);
     let problem: string | undefined;
     const later: { file: SegmentFile; marks: readonly TimeMark[] }[] = [];
-    const following = this.#own.filter((file) => hasNext(at.index, file));
+    const following = [...this.#own.overlapping(at.index + 1, at.index + 1)];
     for (const file of following.sort((a, b) => b.lastIndex - a.lastIndex)) {
       const body = await this.#read(file, at);
       if (typeof body === "string") {
@@ -138,7 +140,7 @@ export class ChainReader {
     }
     const endsThen = ({ lastIndex, unixMs }: SegmentFile) =>
       lastIndex === at.index && unixMs >= untilMs;
-    if (later.length > 0 || at.unixMs >= untilMs || this.#own.some(endsThen))
+    if (later.length > 0 || at.unixMs >= untilMs || this.#own.all.some(endsThen))
       return { kind: "later" };
     return problem === undefined ? this.lacking(at) : { kind: "broken", reason: problem };
   }
@@ -146,7 +148,7 @@ export class ChainReader {
   /** The last of a member's marks that is by `untilMs`, although the first of `marks` is later. */
   async #markAfterStepBack(file: SegmentFile, marks: readonly TimeMark[], untilMs: number) {
     const lateMs = (marks[0] ?? file).unixMs;
-    const earlier = this.#own.filter(
+    const earlier = this.#own.all.filter(
       (each) =>
         each.memberId === file.memberId && each.firstIndex > file.lastIndex && each.unixMs < lateMs,
     );
@@ -166,14 +168,9 @@ export class ChainReader {
   async #untilFork(part: Entries): Promise<ChainPart | undefined> {
     let { entries } = part;
     const first = entries[0]?.index ?? 0;
-    for (const rival of this.#isInBranch ? [] : this.#own) {
+    for (const rival of this.#isInBranch ? [] : this.#own.overlapping(first, Infinity)) {
       if (rival.firstIndex > (entries.at(-1)?.index ?? 0)) break;
-      if (
-        rival === part.file ||
-        rival.lastIndex < first ||
-        this.#mayBeOfEarlierLog(rival, this.#base.unixMs)
-      )
-        continue;
+      if (rival === part.file || this.#mayBeOfEarlierLog(rival, this.#base.unixMs)) continue;
       const body = await this.#cache.read(rival);
       if (typeof body === "string") continue;
       const theirs = ({ index }: Entry): Entry | undefined =>
@@ -201,10 +198,10 @@ export class ChainReader {
         `the timeline has two branches from entry ${ours.index} on; select one:${lines.join("")}`,
       );
     }
-    for (const file of this.#own.filter((each) => hasNext(ours.index - 1, each))) {
+    for (const file of this.#own.overlapping(ours.index, ours.index)) {
       const body = await this.#cache.read(file);
       if (typeof body === "object" && fingerprintIn(body, file, ours.index) !== this.#branch)
-        this.#own = this.#own.filter((each) => each !== file);
+        this.#own = new SegmentIndex(this.#own.all.filter((each) => each !== file));
     }
     this.#isInBranch = true;
     return undefined;
@@ -214,7 +211,7 @@ export class ChainReader {
   lacking(at: Pick<Applied, "index" | "unixMs">): { kind: "end" | "broken"; reason: string } {
     const isAhead = (file: SegmentFile): boolean =>
       file.lastIndex > at.index && !this.#mayBeOfEarlierLog(file, at.unixMs);
-    const resumed = this.#own.find((each) => isAhead(each) && each.firstIndex > at.index + 1);
+    const resumed = this.#own.all.find((each) => isAhead(each) && each.firstIndex > at.index + 1);
     const foreign = this.#all.find(
       (each) => each.timeline !== this.#base.timeline && hasNext(at.index, each),
     );

@@ -10,7 +10,7 @@ import { createSha256 } from "../../platform/sha256.ts";
 import { BucketFailure } from "../errors.ts";
 import { readCatalog } from "./catalog.ts";
 import { chainsTo } from "./choose-base.ts";
-import { chooseTimeline } from "./choose-timeline.ts";
+import { type ChosenTimeline, chooseTimeline } from "./choose-timeline.ts";
 
 const LOG = { timeline: "a.1.1", term: 2, revision: 5 };
 
@@ -38,9 +38,9 @@ function addSegment(disk: SimDisk, firstIndex: number, lastIndex: number, term =
 }
 
 /** The first and last index of each chain to the latest state, in the order in which they are tried. */
-async function chains(disk: SimDisk): Promise<string[]> {
+async function chains(disk: SimDisk, given?: ChosenTimeline): Promise<string[]> {
   const target = { kind: "latest" } as const;
-  const catalog = chooseTimeline(await readCatalog(disk, "/b"), target, "");
+  const catalog = given ?? chooseTimeline(await readCatalog(disk, "/b"), target, "");
   const found: string[] = [];
   for await (const { reader, start } of chainsTo(disk, { catalog, target, identities: [] })) {
     let at = start;
@@ -90,3 +90,20 @@ test.each([
     expect(await chains(disk).then(String, (error: Error) => error.message)).toBe(result);
   },
 );
+
+test("a replay does not search all segments for each one that it reads", async () => {
+  const [disk, count, target] = [new SimDisk(), 300, { kind: "latest" } as const];
+  addBackup(disk, 10);
+  for (let index = 11; index <= 10 + count; index++) addSegment(disk, index, index);
+  const catalog = chooseTimeline(await readCatalog(disk, "/b"), target, "");
+  let visits = 0;
+  const segments = catalog.segments.map((segment) => ({
+    ...segment,
+    get firstIndex() {
+      visits++;
+      return segment.firstIndex;
+    },
+  }));
+  expect(await chains(disk, { ...catalog, segments })).toEqual([`10-${10 + count}`]);
+  expect(visits).toBeLessThan(20 * count);
+});

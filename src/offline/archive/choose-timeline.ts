@@ -60,7 +60,7 @@ export function chooseTimeline(catalog: Catalog, target: Target, wanted: string)
   const bases = catalog.bases.filter(
     (base) =>
       span === undefined ||
-      own.includes(base) ||
+      base.timeline === span.timeline ||
       (base.timeline === undefined && (mayBelong(base) || (wanted === "" && own.length === 0))),
   );
   if (span !== undefined && bases.length === 0 && catalog.bases.length > 0)

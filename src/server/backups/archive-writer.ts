@@ -166,9 +166,8 @@ export class ArchiveWriter {
   #resume(): WalTail {
     const { disk, walDirectory, config } = this.#options;
     this.#removeUnfinished();
-    const isOfTimeline = ({ timeline }: SegmentFile): boolean => timeline === this.#timeline;
-    const own = this.#own(this.#path).filter(isOfTimeline);
-    const written = [...this.#own(this.#movedPath).filter(isOfTimeline), ...own];
+    const own = this.#own(this.#path, this.#timeline);
+    const written = [...this.#own(this.#movedPath, this.#timeline), ...own];
     const last = written.sort((a, b) => a.lastIndex - b.lastIndex || a.unixMs - b.unixMs).at(-1);
     if (last !== undefined) {
       const tail = new WalTail(disk, walDirectory, last.lastIndex);
@@ -265,17 +264,17 @@ export class ArchiveWriter {
     }
   }
 
-  /** Of all timelines of the cluster, whose uploads may have been outstanding. */
-  #listed(path: string): SegmentFile[] {
+  /** By default of all timelines of the cluster, whose uploads may have been outstanding. */
+  #listed(path: string, only?: TimelineId): SegmentFile[] {
     const { disk, identity } = this.#options;
-    return listArchive(disk, path).filter(
+    return listArchive(disk, path, only).filter(
       ({ timeline }) => clusterOf(timeline) === identity.clusterId,
     );
   }
 
-  #own(path: string): SegmentFile[] {
+  #own(path: string, only?: TimelineId): SegmentFile[] {
     const { identity } = this.#options;
-    return this.#listed(path).filter(({ memberId }) => memberId === identity.memberId);
+    return this.#listed(path, only).filter(({ memberId }) => memberId === identity.memberId);
   }
 
   /** Creates an empty file, and deletes this member's earlier ones in that directory. */

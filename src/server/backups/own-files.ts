@@ -26,13 +26,17 @@ export function backupsOf(disk: Disk, directory: string, timeline: TimelineId): 
 
 /** By their first index. */
 export function segmentsOf(disk: Disk, directory: string, timeline: TimelineId): SegmentFile[] {
-  return allSegments(disk, directory).filter((segment) => segment.timeline === timeline);
+  return allSegments(disk, directory, timeline).filter((segment) => segment.timeline === timeline);
 }
 
-/** The segments of all timelines, by their first index. */
-export function allSegments(disk: Disk, directory: string): readonly SegmentFile[] {
+/** The segments of all timelines, or those with `named` in their names, by their first index. */
+export function allSegments(
+  disk: Disk,
+  directory: string,
+  named?: TimelineId,
+): readonly SegmentFile[] {
   const timelines = listBackups(disk, directory).flatMap(({ record }) => record?.timeline ?? []);
-  return withSuperseded(listArchive(disk, archiveDirectory(directory)), timelines);
+  return withSuperseded(listArchive(disk, archiveDirectory(directory), named), timelines);
 }
 
 /** The remedy for a full directory. Retention deletes no files of other timelines, as from before a restore. */

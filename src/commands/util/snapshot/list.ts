@@ -77,8 +77,9 @@ interface Listed extends BackupInfo {
 }
 
 function listed({ backups, bases }: Catalog): Listed[] {
+  const byPath = new Map(bases.map((base) => [base.path, base]));
   return backups.map((backup) => {
-    const base = bases.find(({ path }) => path === backup.path);
+    const base = byPath.get(backup.path);
     const window =
       base && base.window.index > base.index && !isTruncated(backup) ? base.window : undefined;
     return { ...backup, window, timeline: backup.record?.timeline ?? base?.timeline };
