@@ -6,7 +6,7 @@ import { World } from "./world.ts";
 
 test.each([
   { bits: 31, seed: FIRST_OLD_SEED + 2 },
-  { bits: 32, seed: FIRST_OLD_SEED + 1 },
+  { bits: 32, seed: FIRST_OLD_SEED + 5 },
 ])("all guarantees hold while the counters pass 2^$bits", async ({ bits, seed }) => {
   const world = new World({ seed });
   expect(Math.max(...Object.values(world.age ?? {}))).toBeLessThan(2 ** bits);

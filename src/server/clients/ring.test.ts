@@ -22,8 +22,7 @@ function fillOf(bytes: Uint8Array): number | undefined {
 }
 
 /** Both ends in one thread: who is woken acts in the next turn. */
-function pair() {
-  const ring = newRing();
+function pair(ring = newRing()) {
   const got: Record[] = [];
   let woken = 0;
   const reader = new RingReader(
@@ -128,4 +127,17 @@ test("a reader that has used up its time lets the event loop run, and then conti
   while (got.length < 100) await new Promise(setImmediate);
   expect(got).toEqual([...Array(100).keys()]);
   expect(writer.unreadBytes).toBe(0);
+});
+
+test.each([31, 32])("a full ring loses nothing while its positions pass 2^%i", async (bits) => {
+  const ring = newRing();
+  const positions = new Uint32Array(ring, 0, 2).fill(2 ** bits - 100_000);
+  const { writer, got } = pair(ring);
+  const fills = Array.from({ length: 100 }, (_, at) => at + 1);
+  for (const fill of fills) writer.write(1, 0, 0, 0, Buffer.alloc(100_001, fill));
+  expect(writer.unreadBytes - writer.waitingBytes).toBeLessThanOrEqual(RING_BYTES);
+  await untilRead(got, fills.length);
+  expect(got.map(({ fill }) => fill)).toEqual(fills);
+  expect(writer.unreadBytes).toBe(0);
+  for (const position of positions) expect((position - 2 ** bits) >>> 0).toBeLessThan(RING_BYTES);
 });

@@ -68,7 +68,7 @@ class Ring {
 export class RingWriter extends Ring {
   readonly #wake: () => void;
   readonly #waiting: Waiting[] = [];
-  #position = 0;
+  #position = Atomics.load(this.control, WRITTEN_TO) >>> 0;
   #isDue = false;
   /** Bytes that wait for space. */
   waitingBytes = 0;
@@ -171,7 +171,7 @@ export class RingReader extends Ring {
   /** Records are left for the next iteration, and the writer will not send a wake-up for them. */
   #isInterrupted = false;
   #records = 0;
-  #position = 0;
+  #position = Atomics.load(this.control, READ_AT) >>> 0;
 
   /** @param wake makes the other thread try again what found no space */
   constructor(shared: SharedArrayBuffer, take: TakeRecord, wake: () => void, pace?: ReadPace) {

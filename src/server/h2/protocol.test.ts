@@ -65,6 +65,13 @@ describe("the greeting", () => {
 });
 
 describe("requests", () => {
+  test("are served up to the highest stream ID", async () => {
+    const client = greet(await serve());
+    const ids = [1, 2 ** 30 + 1, 2 ** 31 - 3, 2 ** 31 - 1];
+    client.send(...ids.map((id) => request(id, ECHO)));
+    for (const id of ids) expect(await client.response(id)).toMatchObject({ "grpc-status": "0" });
+  });
+
   test("in one piece and cut at every byte get the same answers", async () => {
     const served = await serve();
     const bytes = Buffer.concat([
