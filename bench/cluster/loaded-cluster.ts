@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { TestCluster } from "../../test/support/harness/cluster.ts";
+import { type ClusterMember, TestCluster } from "../../test/support/harness/cluster.ts";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import type { LineProcess } from "../line-process.ts";
 import { newDirectory } from "../starts.ts";
@@ -17,6 +17,8 @@ export interface ClusterPlan {
   readonly parentDir: string;
   /** Mutual TLS, for clients and between members. */
   readonly isSecure: boolean;
+  /** Creates the members' data below `directory` before they start. */
+  readonly prepare?: (members: readonly ClusterMember[], directory: string) => Promise<void>;
 }
 
 /** A cluster that holds the data set, with its load generator. */
@@ -44,6 +46,7 @@ export class LoadedCluster {
     const cluster = await TestCluster.start(commands, directory, {
       hasDefaultTimeouts: true,
       args,
+      prepare: async (members) => plan.prepare?.(members, directory),
       ...(security && { security }),
     });
     cleanup.defer(() => cluster.dispose());

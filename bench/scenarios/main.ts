@@ -15,6 +15,7 @@ import { putFlood } from "./flood.ts";
 import { largeStore } from "./large-store.ts";
 import { maintenance } from "./maintenance.ts";
 import { memory } from "./memory.ts";
+import { oldCluster } from "./old-cluster.ts";
 import { followerRestart } from "./restarts.ts";
 import type { Scenario } from "./scenario.ts";
 import { slowDisks } from "./slow-disk.ts";
@@ -25,6 +26,7 @@ const SCENARIOS: readonly Scenario[] = [
   followerRestart,
   putFlood,
   memory,
+  oldCluster,
   clientThreads,
   ctlGet,
   ...slowDisks,
