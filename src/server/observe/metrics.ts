@@ -55,6 +55,8 @@ export class Histogram {
 /** Children of a labelled metric, created on first use. Callers on hot paths keep the child. */
 export interface Labeled<N extends MetricName, Child> {
   child(...values: LabelValues<N>): Child;
+  /** Deletes the children that have this value in any label. */
+  delete(value: string): void;
 }
 
 type Owned = Counter | Gauge | Histogram;
@@ -145,6 +147,9 @@ export class MetricRegistry {
         const metric = create();
         children.set(key, { labels, metric });
         return metric;
+      },
+      delete: (value) => {
+        for (const [key, { labels }] of children) if (labels.includes(value)) children.delete(key);
       },
     };
   }

@@ -70,6 +70,7 @@ class Node {
         sendFailed: () => {},
         received: () => {},
         receiveFailed: () => {},
+        removed: () => {},
         reached: (id, isReached) => this.reached.set(id, isReached),
         roundTrip: () => {},
       },

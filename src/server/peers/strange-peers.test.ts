@@ -53,6 +53,7 @@ async function told(url: string, line: RegExp): Promise<string[]> {
       sendFailed: ignore,
       received: ignore,
       receiveFailed: ignore,
+      removed: ignore,
       reached: ignore,
       roundTrip: ignore,
     },
