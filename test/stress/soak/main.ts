@@ -2,14 +2,18 @@
 // npm run soak -- [--minutes 10] [--share 0.8] [--seed N] [--subject etcdx|etcd|"a command line"]
 // npm run soak -- --space [--rate 500] [--minutes 10] [--seed N]
 // npm run soak -- --ageing-from DIRECTORY [--minutes 10]
+// npm run soak -- --leaks [--only PATTERN] [--client-thread] [--scale 1]
 
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { resolveServer } from "../../support/harness/server-command.ts";
 import { runAgeing } from "./ageing/run.ts";
+import { runLeaks } from "./leaks/run.ts";
 import { judge } from "./report.ts";
 import { runSoak } from "./soak.ts";
 import { judgeSpace } from "./space-report.ts";
+
+if (process.argv.includes("--leaks")) process.exit((await runLeaks()) ? 0 : 1);
 
 const peakSeconds = 10;
 const { values } = parseArgs({

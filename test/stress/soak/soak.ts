@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A server under mixed load for minutes: its memory must not grow, and its event loop must not
-// stall.
+// A server under mixed load for minutes: it must serve every call. Samples show its latency and memory.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { median, ratioMax, type Verdict } from "./report.ts";
+import { median, type Verdict } from "./report.ts";
 import type { StoreSizes } from "./server-stats.ts";
 import type { SoakResult, SoakSample } from "./soak.ts";
 
+/** The most that a figure of the last quarter may be, as a multiple of the second quarter's. */
+const ratioMax = 1.2;
 /** What the file may grow by in any case: a few commits. */
 const fileSlackMib = 16;
 /** Scattered free pages reach a steady share of the file, about a fifth, within this time. */
@@ -22,7 +24,7 @@ export function judgeSpace({
   refused,
   peakPerSecond,
   pageProblems,
-}: SoakResult): Omit<Verdict, "ratio"> {
+}: SoakResult): Verdict {
   const quarter = (number: number): SoakSample[] =>
     samples.slice(
       Math.floor(((number - 1) * samples.length) / 4),

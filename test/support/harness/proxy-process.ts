@@ -3,6 +3,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
+import type { ChannelCredentials } from "@grpc/grpc-js";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { freePort } from "./free-port.ts";
 import { GrpcClient } from "./grpc-client.ts";
@@ -32,14 +33,19 @@ export class ProxyProcess {
     command: ServerCommand,
     member: string,
     args: readonly string[] = [],
+    credentials?: ChannelCredentials,
   ): Promise<ProxyProcess> {
     const endpoint = `127.0.0.1:${await freePort()}`;
     const flags = [`--endpoints=${member}`, `--listen-addr=${endpoint}`];
     const announced = `--advertise-client-url=${endpoint}`;
     const words = [...command.words, "grpc-proxy", "start", ...flags, announced, ...args];
     const proxy = new ProxyProcess(words, endpoint);
-    await proxy.#untilReady();
+    await proxy.#untilReady(credentials);
     return proxy;
+  }
+
+  get pid(): number {
+    return this.#child.pid ?? -1;
   }
 
   /** Stops the process, or lets it go on. */
@@ -54,8 +60,10 @@ export class ProxyProcess {
     await ended;
   }
 
-  async #untilReady(): Promise<void> {
-    const client = new GrpcClient(this.endpoint);
+  async #untilReady(credentials?: ChannelCredentials): Promise<void> {
+    const client = new GrpcClient(this.endpoint, credentials, {
+      "grpc.ssl_target_name_override": "localhost",
+    });
     const key = new TextEncoder().encode("etcdx-ready-probe");
     try {
       for (const untilMs = Date.now() + readyWaitMs; ; await delay(probeGapMs)) {

@@ -2,12 +2,11 @@
 
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { anonymousBytes, descendantBytes } from "../../../../src/platform/memory.ts";
 import { median } from "../report.ts";
 import type { InitCluster } from "./init-cluster.ts";
 
 const MIB = 2 ** 20;
-/** A figure may exceed its earlier value by this factor, plus this many MiB, files or descriptors. */
+/** A figure may exceed its earlier value by this factor, plus this many MiB or files. */
 const GROWTH = { factor: 1.1, units: 4 };
 
 /** Figures by name. */
@@ -32,12 +31,9 @@ function filesOf(name: string, directory: string): Sample {
 }
 
 export function takeSample(cluster: InitCluster, bucket: string): Sample {
-  const members = [...cluster.members.values()].map(({ name, process: { pid } }) => ({
-    [`${name}: memory, MiB`]: (anonymousBytes(`${pid}`) ?? Number.NaN) / MIB,
-    [`${name}: memory of child processes, MiB`]: descendantBytes(`${pid}`) / MIB,
-    [`${name}: descriptors`]: readdirSync(`/proc/${pid}/fd`).length,
-    ...filesOf(name, cluster.pathOf(name)),
-  }));
+  const members = [...cluster.members.values()].map(({ name }) =>
+    filesOf(name, cluster.pathOf(name)),
+  );
   return Object.assign(filesOf("bucket", bucket), ...members);
 }
 

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Judges the samples of one window of events. A leak never gives memory back, so the largest decrease
+// between samples shows how much a figure varies for other reasons, such as buffers and caches.
+
+export const MIB = 2 ** 20;
+export const YEARLY_BYTES_MAX = 32 * MIB;
+
+/** The least variation that is assumed for each figure: bytes for the first two, otherwise a count. */
+const NOISE_MIN = {
+  heap: 32 * 1024,
+  native: 96 * 1024,
+  objects: 16,
+  timers: 2,
+  descriptors: 2,
+  threads: 1,
+  children: 1,
+  mappings: 4,
+  files: 2,
+  series: 2,
+  readers: 1,
+};
+/** A leak of objects keeps at least one for each event. */
+const OBJECTS_PER_EVENT_MAX = 0.5;
+
+export type Figure = keyof typeof NOISE_MIN;
+export type Usage = Readonly<Partial<Record<Figure, number>>>;
+/** A server and its children, by process ID. */
+export type Sample = ReadonlyMap<number, Usage>;
+
+export interface Repetitions {
+  /** The events between the first sample and the last. */
+  readonly events: number;
+  /** The objects that bounded caches may have gained meanwhile. */
+  readonly cachedObjects: number;
+  readonly yearly: number;
+}
+
+export interface Growth {
+  /** The measured growth of heap and native memory for each event. */
+  readonly bytesPerEvent: number;
+  readonly objectsPerEvent: number;
+  /** The growth plus the variation, for a year's events. */
+  readonly yearlyBytesBound: number;
+  /** The figures that have grown by too much, with their growth for each event. */
+  readonly excess: ReadonlyMap<Figure, number>;
+}
+
+/** The sums of the processes that are in all samples. A process that exits keeps nothing. */
+function valuesOf(samples: readonly Sample[], figure: Figure): number[] {
+  const pids = [...(samples[0]?.keys() ?? [])].filter((pid) => samples.every((it) => it.has(pid)));
+  const lasting = pids.filter((pid) => {
+    const responses = samples.filter((it) => it.get(pid)?.heap !== undefined).length;
+    if (responses === 0) throw new Error(`process ${pid} has responded to no sample`);
+    return responses === samples.length;
+  });
+  return samples.map((it) => lasting.reduce((sum, pid) => sum + (it.get(pid)?.[figure] ?? 0), 0));
+}
+
+function changeOf(samples: readonly Sample[], figure: Figure) {
+  const values = valuesOf(samples, figure);
+  const decreases = values.map((value, at) => value - Math.min(...values.slice(at)));
+  const growth = (values.at(-1) ?? 0) - (values[0] ?? 0);
+  return { growth, noise: Math.max(NOISE_MIN[figure], ...decreases) };
+}
+
+export function growthOf(
+  samples: readonly Sample[],
+  { events, cachedObjects, yearly }: Repetitions,
+): Growth {
+  const heap = changeOf(samples, "heap");
+  const native = changeOf(samples, "native");
+  const bytes = Math.max(heap.growth, 0) + Math.max(native.growth, 0);
+  const bound = bytes + heap.noise + native.noise;
+  const bytesMax = (YEARLY_BYTES_MAX * events) / yearly;
+  const objectsMax = OBJECTS_PER_EVENT_MAX * events + cachedObjects;
+  const excess = new Map<Figure, number>();
+  for (const figure of Object.keys(NOISE_MIN) as Figure[]) {
+    const { growth, noise } = changeOf(samples, figure);
+    if (growth <= noise) continue;
+    if ((figure === "heap" || figure === "native") && bytes <= bytesMax) continue;
+    if (figure === "objects" && (bound <= bytesMax || growth <= objectsMax)) continue;
+    excess.set(figure, growth / events);
+  }
+  return {
+    bytesPerEvent: (heap.growth + native.growth) / events,
+    objectsPerEvent: changeOf(samples, "objects").growth / events,
+    yearlyBytesBound: (bound * yearly) / events,
+    excess,
+  };
+}
+
+/** The figures that are in excess in every window, with their growth for each event in the last. */
+export function leaksOf(windows: readonly Growth[]): [Figure, number][] {
+  return [...(windows.at(-1)?.excess ?? [])].filter(([figure]) =>
+    windows.every(({ excess }) => excess.has(figure)),
+  );
+}
