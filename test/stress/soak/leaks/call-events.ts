@@ -59,8 +59,12 @@ export async function login(stage: Stage, name: RouteName): Promise<Repeater> {
   await stage.client().unary(AuthService.userAdd, root);
   await stage.client().unary(AuthService.userGrantRole, { user: "root", role: "root" });
   await stage.client().unary(AuthService.authEnable, {});
-  const read = (token: unknown) =>
-    route.call(KVService.range, { key: keyOf(0) }, { metadata: { authorization: String(token) } });
+  const use = async (token: unknown): Promise<void> => {
+    const options = { metadata: { authorization: String(token) } };
+    await route.call(KVService.range, { key: keyOf(0) }, options);
+    // Without a write, the proxy would cache the response for each of the last 2,048 tokens.
+    await route.call(KVService.deleteRange, { key: keyOf(0) }, options);
+  };
   let token: unknown;
   let aborted = 0;
   return {
@@ -75,14 +79,14 @@ export async function login(stage: Stage, name: RouteName): Promise<Repeater> {
         });
       await assert.rejects(route.call(AuthService.authenticate, wrong), /authentication failed/);
       ({ token } = await route.call(AuthService.authenticate, root));
-      await read(token);
+      await use(token);
     },
     settle: async () => {
       assert(aborted > 0, "no login was aborted");
       // Each use renews a token, so the test cannot poll more often than tokens expire.
       await stage.until("expiry of the last token", async () => {
         await delay((TOKEN_TTL_SECONDS + 1) * 1000);
-        return /invalid auth token/.test(await read(token).then(() => "", String));
+        return /invalid auth token/.test(await use(token).then(() => "", String));
       });
     },
   };

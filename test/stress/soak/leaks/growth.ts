@@ -24,7 +24,8 @@ const NOISE_MIN = {
 const OBJECTS_PER_EVENT_MAX = 0.5;
 
 export type Figure = keyof typeof NOISE_MIN;
-export type Usage = Readonly<Partial<Record<Figure, number>>>;
+/** `cacheable` is the most bytes that the caches of pages can hold, given the size of the store's file. */
+export type Usage = Readonly<Partial<Record<Figure | "cacheable", number>>>;
 /** A server and its children, by process ID. */
 export type Sample = ReadonlyMap<number, Usage>;
 
@@ -47,7 +48,7 @@ export interface Growth {
 }
 
 /** The sums of the processes that are in all samples. A process that exits keeps nothing. */
-function valuesOf(samples: readonly Sample[], figure: Figure): number[] {
+function valuesOf(samples: readonly Sample[], figure: keyof Usage): number[] {
   const pids = [...(samples[0]?.keys() ?? [])].filter((pid) => samples.every((it) => it.has(pid)));
   const lasting = pids.filter((pid) => {
     const responses = samples.filter((it) => it.get(pid)?.heap !== undefined).length;
@@ -61,7 +62,9 @@ function changeOf(samples: readonly Sample[], figure: Figure) {
   const values = valuesOf(samples, figure);
   const decreases = values.map((value, at) => value - Math.min(...values.slice(at)));
   const growth = (values.at(-1) ?? 0) - (values[0] ?? 0);
-  return { growth, noise: Math.max(NOISE_MIN[figure], ...decreases) };
+  const cacheable = figure === "native" ? valuesOf(samples, "cacheable") : [0];
+  const cached = Math.max(...cacheable) - Math.min(...cacheable);
+  return { growth, noise: Math.max(NOISE_MIN[figure], ...decreases) + cached };
 }
 
 export function growthOf(

@@ -2,12 +2,14 @@
 //
 // What a server and its child processes hold at one moment.
 
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { buildSync } from "esbuild";
 import { errorCode } from "../../../../src/base/system-error.ts";
+import { CACHED_PAGES, CACHED_PAGES_OF_WRITER } from "../../../../src/core/backend/limits.ts";
+import { DATA_FILE, PAGE_BYTES } from "../../../../src/core/backend/pages/format.ts";
 import type { Sample, Usage } from "./growth.ts";
 import type { PreloadSettings, ProcessUsage } from "./preload.ts";
 
@@ -109,8 +111,13 @@ function diskUsage(dataDir: string, pid: number): Usage {
     throw new Error(
       `no reader of LMDB was found below ${dataDir}; check the layout of its lock file`,
     );
+  const sizes = paths.filter((path) => path.endsWith(DATA_FILE)).map((path) => statSync(path).size);
+  const cacheable = Math.min(
+    2 * Math.max(...sizes),
+    (CACHED_PAGES + CACHED_PAGES_OF_WRITER) * PAGE_BYTES,
+  );
   // Files of Raft snapshots are purged only every 30 s, so `Stage.purged` checks them.
-  return { readers, files: paths.filter((path) => !path.endsWith(".snap")).length };
+  return { readers, cacheable, files: paths.filter((path) => !path.endsWith(".snap")).length };
 }
 
 /** `directory` is the one that `preloadedNode` was given. */
