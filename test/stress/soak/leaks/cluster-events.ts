@@ -21,6 +21,7 @@ import type { Repeater, Stage } from "./stage.ts";
 
 /** More than twice the entries that members keep for slow followers. */
 const WRITES_PER_SNAPSHOT = 25;
+const HEARTBEAT_MS = 100;
 const ATTEMPT_GAP_MS = 4000;
 
 /** A linearizable read, which needs the member's connections to the leader. */
@@ -130,10 +131,18 @@ export async function reconnect(stage: Stage): Promise<Repeater> {
 export async function peerDown(stage: Stage): Promise<Repeater> {
   const cluster = await stage.start(3);
   await cluster.kill(2);
+  const failuresAt = async (at: number) =>
+    (await stage.metric("etcd_network_peer_sent_failures_total", at)) || 0;
   let failures = 0;
   return {
     once: async () => {
-      failures = await stage.exceeded("etcd_network_peer_sent_failures_total", failures);
+      const before = failures;
+      // The pause of a sample can make the other member the leader.
+      await stage.until("failed heartbeat", async () => {
+        await delay(HEARTBEAT_MS);
+        failures = (await failuresAt(0)) + (await failuresAt(1));
+        return failures > before;
+      });
     },
   };
 }
