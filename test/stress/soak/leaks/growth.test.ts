@@ -38,6 +38,12 @@ test("variation is no leak, but raises the bound", () => {
   expect(growth.yearlyBytesBound).toBeGreaterThan(90 * MIB);
 });
 
+test("native memory that the caches of pages can hold is no leak", () => {
+  const sample = (native: number) => new Map([[1, { heap: 0, native, cacheable: MIB }]]);
+  expect(leaksOf([growthOf([sample(0), sample(MIB)], FREQUENT)])).toEqual([]);
+  expect(leaksOf([growthOf([sample(0), sample(2 * MIB)], FREQUENT)])).toHaveLength(1);
+});
+
 test("objects decide only where the bytes are not resolved", () => {
   expect(leaksOf([windowOf("objects", [0, 500, 1000])])).toEqual([["objects", 1]]);
   expect(leaksOf([windowOf("objects", [0, 500, 1000], RARE)])).toEqual([]);

@@ -81,6 +81,8 @@ export function growthOf(
   for (const figure of Object.keys(NOISE_MIN) as Figure[]) {
     const { growth, noise } = changeOf(samples, figure);
     if (growth <= noise) continue;
+    // The caches of pages go on filling long after the file has stopped growing.
+    if (figure === "native" && growth <= Math.max(...valuesOf(samples, "cacheable"))) continue;
     if ((figure === "heap" || figure === "native") && bytes <= bytesMax) continue;
     if (figure === "objects" && (bound <= bytesMax || growth <= objectsMax)) continue;
     excess.set(figure, growth / events);
