@@ -49,7 +49,7 @@ export const oldCluster: Scenario = {
   name: "old-cluster",
   text: "A new cluster and one whose revision and Raft index are 2^33 take the same load in turns. The CPU time is that of all three members.",
   needsEtcdx: true,
-  seconds: 45,
+  seconds: 80,
   starts: 3,
   async round(context) {
     const clusters = [await start(context, NEW), await start(context, OLD)];
