@@ -3,6 +3,7 @@
 import { once } from "node:events";
 import * as http2 from "node:http2";
 import { type AddressInfo, createServer } from "node:net";
+import { InterceptingCall, type Interceptor } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { FakeServer } from "../../test/integration/golden/fake-server.ts";
 import { transports } from "../../test/support/harness/transports.ts";
@@ -300,9 +301,14 @@ describe.each(transports)("on $transport", ({ on }) => {
   });
 });
 
+const delaying: Interceptor = (options, nextCall) =>
+  new InterceptingCall(nextCall(options), {
+    start: (metadata, listener, next) => void setImmediate(() => next(metadata, listener)),
+  });
+
 test("grpc-js changes its connection before the stream IDs run out, and sends each write once", async () => {
   const [callsMax, writers, rounds] = [5, 3, 6];
-  const dialer = vi.fn(grpcTransport({}, callsMax));
+  const dialer = vi.fn(grpcTransport({ interceptors: [delaying] }, callsMax));
   const server = await FakeServer.start();
   const client = new Client({ dialer, endpoints: [server.endpoint] });
   onTestFinished(() => {

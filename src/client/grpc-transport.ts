@@ -134,7 +134,8 @@ class GrpcLink implements Link {
   start(request: CallRequest, sink: ResponseSink): LinkCall {
     const call = new GrpcCall(sink, this.#hasInterceptors);
     if (this.#state === "ready" && this.#callsLeft-- === 0) {
-      this.#end();
+      // The channel stays open until `destroy`: a call that an interceptor delays would hang on a closed one.
+      this.#state = "ended";
       this.#events.onEnd("the connection has used up its stream IDs");
     }
     if (this.#state === "ready" && this.#client) call.start(this.#grpc, this.#client, request);
