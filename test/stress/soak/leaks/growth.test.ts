@@ -38,10 +38,16 @@ test("variation is no leak, but raises the bound", () => {
   expect(growth.yearlyBytesBound).toBeGreaterThan(90 * MIB);
 });
 
-test("native memory that the caches of pages can hold is no leak", () => {
+test("native memory that the caches of pages can hold is a leak only if it grows fast", () => {
   const sample = (native: number) => new Map([[1, { heap: 0, native, cacheable: MIB }]]);
-  expect(leaksOf([growthOf([sample(0), sample(MIB)], FREQUENT)])).toEqual([]);
-  expect(leaksOf([growthOf([sample(0), sample(2 * MIB)], FREQUENT)])).toHaveLength(1);
+  const leaks = (bytes: number, events: number) =>
+    leaksOf([growthOf([sample(0), sample(bytes)], { ...FREQUENT, events })]).length;
+  expect([leaks(MIB, 30_000), leaks(2 * MIB, 30_000), leaks(MIB, 10_000)]).toEqual([0, 1, 1]);
+});
+
+test("a process that misses a sample between two others fails the measurement", () => {
+  const samples = [{ heap: 0 }, {}, { heap: MIB }].map((usage) => new Map([[1, usage]]));
+  expect(() => growthOf(samples, FREQUENT)).toThrow("has missed a sample");
 });
 
 test("objects decide only where the bytes are not resolved", () => {

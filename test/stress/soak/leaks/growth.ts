@@ -22,6 +22,8 @@ const NOISE_MIN = {
 };
 /** A leak of objects keeps at least one for each event. */
 const OBJECTS_PER_EVENT_MAX = 0.5;
+/** Native growth up to this rate may be that of the caches of pages. */
+const CACHED_BYTES_PER_EVENT = 80;
 
 export type Figure = keyof typeof NOISE_MIN;
 /** `cacheable` is the most bytes that the caches of pages can hold, given the size of the store's file. */
@@ -51,9 +53,12 @@ export interface Growth {
 function valuesOf(samples: readonly Sample[], figure: keyof Usage): number[] {
   const pids = [...(samples[0]?.keys() ?? [])].filter((pid) => samples.every((it) => it.has(pid)));
   const lasting = pids.filter((pid) => {
-    const responses = samples.filter((it) => it.get(pid)?.heap !== undefined).length;
-    if (responses === 0) throw new Error(`process ${pid} has responded to no sample`);
-    return responses === samples.length;
+    const responses = samples.map((it) => it.get(pid)?.heap !== undefined);
+    const first = responses.indexOf(true);
+    if (first < 0) throw new Error(`process ${pid} has responded to no sample`);
+    if (responses.slice(first, responses.lastIndexOf(true)).includes(false))
+      throw new Error(`process ${pid} has missed a sample between two others`);
+    return !responses.includes(false);
   });
   return samples.map((it) => lasting.reduce((sum, pid) => sum + (it.get(pid)?.[figure] ?? 0), 0));
 }
@@ -77,12 +82,14 @@ export function growthOf(
   const bound = bytes + heap.noise + native.noise;
   const bytesMax = (YEARLY_BYTES_MAX * events) / yearly;
   const objectsMax = OBJECTS_PER_EVENT_MAX * events + cachedObjects;
+  const cacheable = Math.max(...valuesOf(samples, "cacheable"));
   const excess = new Map<Figure, number>();
   for (const figure of Object.keys(NOISE_MIN) as Figure[]) {
     const { growth, noise } = changeOf(samples, figure);
     if (growth <= noise) continue;
     // The caches of pages go on filling long after the file has stopped growing.
-    if (figure === "native" && growth <= Math.max(...valuesOf(samples, "cacheable"))) continue;
+    if (figure === "native" && growth <= Math.min(cacheable, CACHED_BYTES_PER_EVENT * events))
+      continue;
     if ((figure === "heap" || figure === "native") && bytes <= bytesMax) continue;
     if (figure === "objects" && (bound <= bytesMax || growth <= objectsMax)) continue;
     excess.set(figure, growth / events);
