@@ -9,8 +9,6 @@ THIS=$PATH
 previous() { PATH=$PREVIOUS_RELEASE/bin:$THIS; }
 current() { PATH=$THIS; }
 healthy() { eventually "etcdx ctl --endpoints $1 endpoint health"; }
-metric() { curl -s "$1/metrics" | grep -x "$2" >/dev/null; }
-hash_of() { etcdx ctl --endpoints "$1" endpoint hashkv -w json | grep -o '"hash":[0-9]*'; }
 puts() { for i in $(seq 12); do ctl put "$1$i" "$(printf "%0$((i * i * 40))d" 0)" >/dev/null; done; }
 FLAGS=(--snapshot-count 5 --snapshot-catchup-entries 2)
 

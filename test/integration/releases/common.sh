@@ -43,3 +43,13 @@ restore() {
   etcdx util snapshot restore "$@" --data-dir n1 --name n1 --initial-cluster "n1=$PEER_1" \
     --initial-advertise-peer-urls "$PEER_1"
 }
+
+# observe [flags]: starts an observer of n1 at PEER_2 and CLIENT_2, and sets PID.
+observe() {
+  etcdx observe --endpoints "$CLIENT_1" --peer-url "$PEER_2" --listen-client-urls "$CLIENT_2" \
+    --data-dir observer --archive-interval 1s "$@" >observer.log 2>&1 &
+  PID=$!
+}
+
+metric() { curl -s "$1/metrics" | grep -x "$2" >/dev/null; }
+hash_of() { etcdx ctl --endpoints "$1" endpoint hashkv -w json | grep -o '"hash":[0-9]*'; }

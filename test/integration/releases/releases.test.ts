@@ -33,9 +33,9 @@ async function run(program: string, words: readonly string[], cwd: string): Prom
   await promisify(execFile)(program, words, { cwd, env, timeout: TIMEOUT_MS });
 }
 
-function runScript(file: string): Promise<void> {
+function runScript(file: string, argument = ""): Promise<void> {
   const scripts = [join(HERE, "common.sh"), join(HERE, file)];
-  return run("bash", ["-c", '. "$1"; . "$2"', "-", ...scripts], tempDir());
+  return run("bash", ["-c", '. "$1"; . "$2" "$3"', "-", ...scripts, argument], tempDir());
 }
 
 test("every release has its scripts", () => {
@@ -50,6 +50,7 @@ test("every release has its scripts", () => {
       "0.5.0",
       "0.6.0",
       "0.7.0",
+      "0.8.0",
     ]),
   );
 });
@@ -64,7 +65,11 @@ test.each(filesOf(".mjs"))("the program %s works", async (file) => {
 
 test
   .runIf(orLeftOut(isThorough, "THOROUGH=1 runs the scripts of earlier releases"))
-  .each(filesOf(".sh"))("the script %s works", runScript);
+  .each(filesOf(".sh"))("the script %s works", (file) => runScript(file));
+
+test.each(readdirSync(join(HERE, "observers")))("the observer in %s resumes whole", (file) =>
+  runScript("stored-observer.sh", join(HERE, "observers", file)),
+);
 
 test.runIf(
   orLeftOut(

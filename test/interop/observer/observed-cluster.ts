@@ -37,6 +37,8 @@ export class ObservedCluster {
   readonly endpoint: string;
   peerUrl: string;
   dataDir = join(tempDir(), "observer");
+  /** The launcher of the observer's next process, if it is not this checkout's. */
+  program: string | undefined;
   /** The output of the observer's latest process. */
   log = "";
   #child: ChildProcess | undefined;
@@ -73,7 +75,7 @@ export class ObservedCluster {
   /** Starts the observer without waiting. */
   begin(...more: readonly string[]): void {
     const [node = "", program = ""] = etcdxCommand().words;
-    const child = spawn(node, [program, ...this.words(...more)]);
+    const child = spawn(node, [this.program ?? program, ...this.words(...more)]);
     this.#child = child;
     this.log = "";
     for (const output of [child.stdout, child.stderr]) {
