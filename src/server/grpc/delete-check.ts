@@ -52,7 +52,7 @@ export interface DeleteCheckOptions {
 /** `keyBytes`: of all keys together. */
 const bytesFor = (keys: number, keyBytes: number): number =>
   keys * BYTES_PER_KEY + KEY_COPIES * keyBytes;
-const bytesForLeased = (keys: number, keyBytes: number): number =>
+export const bytesForLeased = (keys: number, keyBytes: number): number =>
   (1 + LEASED_EXTRA) * bytesFor(keys, keyBytes);
 
 /**
