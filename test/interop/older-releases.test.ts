@@ -37,6 +37,15 @@ async function addUsers(client: GrpcClient): Promise<void> {
 }
 
 describe.each([...oldestCommands(), ...olderCommands()])("beside $name", (etcd) => {
+  test("etcdx warns when a transaction through etcd gives the members different data", async () => {
+    const { cluster, clients } = await mixedCluster(etcd);
+    const success = [put, { requestRange: { key: "a", revision: 99 } }];
+    await expect(clients[1].unary(KVService.txn, { success })).rejects.toThrow("future revision");
+    await cluster.member(0).process?.logged("etcd 3.5 and 3.6 members may have applied");
+    const counts = clients.map((client) => client.unary(KVService.range, put.requestPut));
+    expect((await Promise.all(counts)).map(({ count }) => count)).toEqual([0, 0, 1]);
+  });
+
   test("a request that etcdx rejects has no effect on any member", async () => {
     const { clients, sameState } = await mixedCluster(etcd);
     const [own, other] = clients;

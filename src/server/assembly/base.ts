@@ -19,6 +19,7 @@ import { buildEngines, type EngineObserver, type Engines } from "./engines.ts";
 import { alarmLog } from "./logs/alarm-log.ts";
 import { authLog } from "./logs/auth-log.ts";
 import { logMemory } from "./logs/memory-log.ts";
+import { mixedClusterLog } from "./logs/mixed-cluster-log.ts";
 import { raftLog } from "./logs/raft-log.ts";
 import { logCompactions } from "./logs/store-log.ts";
 import { type MemoryBudget, memoryBudget } from "./memory-budget.ts";
@@ -79,7 +80,10 @@ export function buildBase(opened: Opened): MemberBase {
   const { config, state, backend, paths, disk, clock, timers, logger, failed } = opened;
   const metrics = new MetricRegistry();
   const leases = leaseMetrics(metrics);
-  const applyListeners: EngineObserver["applied"][] = [applyTimes(metrics)];
+  const applyListeners: EngineObserver["applied"][] = [
+    applyTimes(metrics),
+    mixedClusterLog(state.membership, logger),
+  ];
   const engines = buildEngines(opened, {
     leaseGranted: leases.granted,
     alarmChanged: alarmLog(logger),
