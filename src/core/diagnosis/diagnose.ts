@@ -16,7 +16,7 @@ import {
   unknown,
 } from "./finding.ts";
 import { migration } from "./migration.ts";
-import { mixedCluster, twoAlarms } from "./mixed-cluster.ts";
+import { mixedCluster, twoAlarms, twoBumps } from "./mixed-cluster.ts";
 import { blockedJoins, hungTransfers } from "./observer-incidents.ts";
 import { observers, observes, withoutObservers } from "./observers.ts";
 import { withRedirect } from "./redirect.ts";
@@ -53,8 +53,8 @@ const CHECKS: Readonly<Record<string, readonly Rule[]>> = {
   lag: [speed.lag],
   compaction: [storage.compaction],
   versions: [configuration.faultyReleases, configuration.versions],
-  compatibility: [mixedCluster, twoAlarms],
-  settings: [configuration.settings],
+  compatibility: [mixedCluster, twoAlarms, twoBumps],
+  settings: [configuration.settings, configuration.memoryLimits],
   prefixes: [storage.prefixes],
   migration: [migration],
 };

@@ -55,3 +55,14 @@ test.each([
   );
   expect(checks.find(({ check }) => check === "compatibility")?.status).toBe(status);
 });
+
+test.each([
+  [[CURRENT], 2_000_000_005, ["info"]],
+  [[CURRENT], 1_000_000_005, []],
+  [[], 2_000_000_005, []],
+  [[CURRENT, CURRENT, CURRENT], 2_000_000_005, []],
+])("hashes with the etcd members %j at revision %i", (changes, revision, expected) => {
+  const { findings } = diagnose(factsWith(changes, { auth: OPEN, revision }));
+  const found = findings.filter(({ summary }) => summary.includes("different hashes"));
+  expect(found.map(({ severity }) => severity)).toEqual(expected);
+});

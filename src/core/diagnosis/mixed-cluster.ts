@@ -4,6 +4,7 @@
 // (ADR 76). The preflight, `observe` and `doctor` all warn of them.
 
 import { equalBytes } from "../../base/bytes.ts";
+import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
 import type { AuthFacts } from "./facts.ts";
 import { isEtcd, namesOf, type Outcome, PASSED, type Rule, STATUS, skipped } from "./finding.ts";
 
@@ -99,5 +100,20 @@ export const twoAlarms: Rule = ({ members, alarms = [] }) => {
     advice: "Stop the clients until all alarms are disarmed. Then compare the members' data:",
     command: "etcdx ctl endpoint hashkv --cluster",
     page: "migration.md#requests-that-older-releases-apply-differently",
+  };
+};
+
+/** etcd hashes the empty rows of two revision bumps as versions of one key, and etcdx does not. */
+export const twoBumps: Rule = ({ members, revision }) => {
+  const isMixed = members.some(isEtcd) && members.some(({ metrics }) => metrics?.isEtcdx);
+  if (!isMixed || revision < 2 * REVISIONS_AHEAD) return [];
+  return {
+    severity: "info",
+    summary: "etcd and etcdx may compute different hashes for equal keys",
+    evidence: `revision ${revision} suggests that the cluster was restored twice with a revision bump`,
+    advice:
+      "If the hashes differ, compare the keys before you replace a member, and turn off the corruption checks, which would raise CORRUPT. The hashes:",
+    command: "etcdx ctl endpoint hashkv --cluster",
+    page: "compatibility.md#clusters",
   };
 };
