@@ -2,6 +2,7 @@
 
 import { join, resolve } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
+import { QUOTA_BYTES_DEFAULT } from "../core/quota/index.ts";
 import { Wal } from "../core/wal/index.ts";
 import { type DataPaths, dataPaths } from "../member/index.ts";
 import { lockMemberDirectory } from "../platform/data-directory-lock.ts";
@@ -67,6 +68,16 @@ export async function exportMember(
     if (cause instanceof StoppedError) throw cause;
     throw describeFailure(cause, spelling);
   }
+}
+
+/** etcd counts its whole file, so an export can exceed the quota that the same data met in etcdx. */
+export function quotaWarning(disk: Disk, target: string): string | undefined {
+  const bytes = disk.stat(dataPaths(target, undefined).goDatabase)?.size ?? 0;
+  if (bytes < QUOTA_BYTES_DEFAULT) return undefined;
+  return (
+    `the database fills etcd's default quota: start etcd with --quota-backend-bytes well above ${bytes}, ` +
+    "or it raises NOSPACE, which stops the writes of the whole cluster"
+  );
 }
 
 /** Refuses other directories before anything is changed. */

@@ -8,7 +8,7 @@ import { logRescued, logToConsole } from "../../cli/util/console-log.ts";
 import { inCompatMode } from "../../cli/util/database.ts";
 import { longWork } from "../../cli/util/long-work.ts";
 import type { RestoreNote } from "../../offline/build/restore-build.ts";
-import { exportMember } from "../../offline/export.ts";
+import { exportMember, quotaWarning } from "../../offline/export.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 
 export const exportDirectory = command({
@@ -75,6 +75,8 @@ async function run(call: Call): Promise<number> {
   await longWork(call, { isOfEtcd: false, note }, (outside) =>
     exportMember(new NodeDisk(), request, outside),
   );
+  const warning = quotaWarning(new NodeDisk(), target);
+  if (warning !== undefined) logToConsole(terminal, CALLER, warning, [], "warn");
   logToConsole(terminal, CALLER, "exported data directory", fields);
   return ExitCode.success;
 }
