@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
-import { describe, expect, onTestFinished, test } from "vitest";
+import fs, { cpSync, existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { orLeftOut } from "../../test/support/harness/left-out.ts";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { lockMemberDirectory } from "./data-directory-lock.ts";
@@ -180,5 +180,22 @@ describe.runIf(orLeftOut(hasLocks, "there is no /proc/locks or no flock"))(
       const lock = await lockMemberDirectory({ memberDirectory, walDirectory });
       await lock.release();
     });
+  },
+);
+
+test.each([
+  ["NFS", 0x6969, expect.stringContaining("a member on another machine could use it")],
+  ["ext4", 0xef53, undefined],
+])(
+  "on %s, the lock excludes processes, and warns only of other machines",
+  async (_, type, warning) => {
+    const directory = tempDir();
+    const stats = Object.assign(fs.statfsSync(directory), { type });
+    const statfs = vi.spyOn(fs, "statfsSync").mockReturnValue(stats);
+    onTestFinished(() => statfs.mockRestore());
+    const lock = await FileLock.acquire(directory);
+    onTestFinished(() => lock.release());
+    expect(lock.warning).toEqual(warning);
+    await expect(FileLock.acquire(directory)).rejects.toThrow(LockHeldError);
   },
 );

@@ -35,6 +35,8 @@ const COMMIT_AT_ONCE = 2;
 const ATTEMPTS_MAX = 10;
 /** The file system has no record locks, or no shared memory, like some network file systems. */
 const UNSUPPORTED = new Set(["ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EINVAL", "ENODEV", "ENOLCK"]);
+/** The types of NFS, CIFS, SMB2 and CephFS on Linux. Machines do not share LMDB's table of readers. */
+const NETWORK_FILE_SYSTEMS = new Set([0x6969, 0xff534d42, 0xfe534d42, 0xc36400]);
 
 /** Another live process has the directory. */
 export class LockHeldError extends Error {
@@ -102,7 +104,7 @@ type Close = (keepsFiles: boolean) => Promise<void>;
 /** Locks a directory until `release`, `leave` or the end of the process. */
 export class FileLock {
   readonly directory: string;
-  /** Why the directory could not be locked on this file system; to be logged. */
+  /** Why the directory could not be locked on this file system, or only on this machine; to be logged. */
   readonly warning: string | undefined;
   readonly #close: Close;
 
@@ -118,7 +120,11 @@ export class FileLock {
    */
   static async acquire(directory: string): Promise<FileLock> {
     try {
-      return new FileLock(directory, await take(directory));
+      const warning = NETWORK_FILE_SYSTEMS.has(fs.statfsSync(directory).type)
+        ? `${directory} is on a network file system, so a member on another machine could use it ` +
+          "too and destroy it: use a local disk, or let only one machine mount the volume"
+        : undefined;
+      return new FileLock(directory, await take(directory), warning);
     } catch (error) {
       if (!UNSUPPORTED.has(errorCode(error) ?? "")) throw error;
       const reason = `its file system does not support locks (${errorCode(error)})`;
