@@ -51,6 +51,12 @@ describe.each(transports)("on $transport", ({ on }) => {
       expect(KVService.range.request.decode(sent?.request ?? new Uint8Array(0)).limit).toBe(3);
     });
 
+    test("that is optional does not report a failed attempt", async () => {
+      server.answer(KVService.range, unavailable, { count: 1 });
+      await client.call(KVService.range, { key }, { repeatable: true, isOptional: true });
+      expect([server.take().length, failures]).toEqual([2, []]);
+    });
+
     test("that reads is repeated while the server is unavailable", async () => {
       server.answer(KVService.range, unavailable, unavailable, { count: 1 });
       const response = await client.call(KVService.range, { key }, { repeatable: true });

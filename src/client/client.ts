@@ -217,7 +217,7 @@ export class Client {
     attempt: number,
   ): Promise<Exclude<Attempt<Response>, { kind: "unconnected" }>> {
     const fail = (error: RpcError, connection?: Connection) => {
-      this.#report(method.path, attempt, error, connection);
+      if (options.isOptional !== true) this.#report(method.path, attempt, error, connection);
       return { kind: "failed", error, peer: connection?.endpoint.address ?? "" } as const;
     };
     const patience = this.#patience(options);

@@ -80,6 +80,8 @@ export interface CallOptions {
    * Such a call leaves a member that is silent or cannot serve.
    */
   readonly repeatable?: boolean;
+  /** Whether the caller ignores a failure, which is then not passed to `onAttemptFailure`. */
+  readonly isOptional?: boolean;
 }
 
 export const SEND_BYTES_MAX_DEFAULT = 2 * 1024 * 1024;

@@ -2,6 +2,7 @@
 
 import {
   KVService,
+  MaintenanceService,
   type WatchCreateRequest,
   type WatchResponse,
 } from "../../api/gen/etcdserverpb.ts";
@@ -15,10 +16,13 @@ import {
   WatchRefusedError,
   WatchSession,
 } from "../../client/index.ts";
+import type { Call } from "../command.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 
 /** A member ignores the request while the watch is behind, so it is repeated. */
 const PROGRESS_MS = 50;
+/** These releases can report progress for a watch that is behind. */
+const EARLY_PROGRESS = /^3\.5\.(\d|1[0-2])$/;
 
 export interface PastOptions extends CallOptions {
   /** For a server that reports progress too early: the history has ended after this long without a past event. */
@@ -103,6 +107,23 @@ async function* watchOnce(
     clearInterval(timer);
     stop.abort();
   }
+}
+
+/** Warns and returns true if the server's history can seem to end too early. */
+export async function warnOfEarlyProgress(
+  { terminal }: Call,
+  client: Client,
+  options: CallOptions,
+): Promise<boolean> {
+  const optional = { ...options, repeatable: true, isOptional: true };
+  const status = client.call(MaintenanceService.status, {}, optional);
+  // Later releases may show their status only to root.
+  const { version = "" } = (await status.catch(() => undefined)) ?? {};
+  if (!EARLY_PROGRESS.test(version)) return false;
+  terminal.error(
+    `Warning: etcd ${version} does not show where its history ends, so a slow member can hide changes: check the result\n`,
+  );
+  return true;
 }
 
 /** The oldest readable revision: etcd returns it only to watches that start earlier. */

@@ -6,7 +6,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { KVService, MaintenanceService } from "../../api/gen/etcdserverpb.ts";
+import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { Client } from "../../client/index.ts";
 import { readCatalog } from "../../offline/archive/catalog.ts";
 import { type ArchiveSource, timelineOfCluster } from "../../offline/archive/choose-timeline.ts";
@@ -21,13 +21,19 @@ import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import type { KeyRange } from "../key-range.ts";
 import { offline, offlineNow } from "../util/database.ts";
 import { longWork } from "../util/long-work.ts";
-import { compactedMeanwhile, oldestRevision, type PastOptions, watchPast } from "./past.ts";
+import {
+  compactedMeanwhile,
+  oldestRevision,
+  type PastOptions,
+  warnOfEarlyProgress,
+  watchPast,
+} from "./past.ts";
 import { RevisionTimes } from "./revision-times.ts";
 import { endOf } from "./snapshot-source.ts";
 
 const DELETE = 1;
-/** These releases can report progress for a watch that is behind. They serve such watches every 100 ms. */
-const EARLY_PROGRESS = { versions: /^3\.5\.(\d|1[0-2])$/, quietMs: 2000 };
+/** Releases that report progress too early serve a watch that is behind every 100 ms. */
+const EARLY_PROGRESS_QUIET_MS = 2000;
 
 type Archive = Omit<ArchiveSource, "target">;
 
@@ -67,15 +73,8 @@ export interface PrefixHistory extends KeyChanges {
 
 async function forServerVersion(query: HistoryQuery): Promise<HistoryQuery> {
   const { call, client, options } = query;
-  const { versions, quietMs } = EARLY_PROGRESS;
-  const status = client.call(MaintenanceService.status, {}, { ...options(), repeatable: true });
-  // Later releases may show their status only to root.
-  const { version = "" } = (await status.catch(() => undefined)) ?? {};
-  if (!versions.test(version)) return query;
-  call.terminal.error(
-    `Warning: etcd ${version} does not show where its history ends, so a slow member can hide changes: check the result\n`,
-  );
-  return { ...query, options: () => ({ ...options(), quietMs }) };
+  if (!(await warnOfEarlyProgress(call, client, options()))) return query;
+  return { ...query, options: () => ({ ...options(), quietMs: EARLY_PROGRESS_QUIET_MS }) };
 }
 
 export async function prefixHistory(given: HistoryQuery): Promise<PrefixHistory> {

@@ -7,7 +7,7 @@ import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
 import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { decodeFlag } from "../../cli/flags/key-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
-import { oldestRevision } from "../../cli/keys/past.ts";
+import { oldestRevision, warnOfEarlyProgress } from "../../cli/keys/past.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { RevisionTimes } from "../../cli/keys/revision-times.ts";
 import { valueSpelling } from "../../cli/keys/value-spelling.ts";
@@ -50,6 +50,7 @@ async function run(call: Call): Promise<number> {
   const hasTimes = !records.isText || isInteractive(call);
   const tell = async (client: Client, times: RevisionTimes): Promise<void> => {
     const oldest = await oldestRevision(client, key, options);
+    await warnOfEarlyProgress(call, client, options);
     const versions = keyVersions(client, key, oldest, options, hasTimes ? times : undefined);
     for await (const { revision, version, value, timeMs } of versions) {
       const shown = value === undefined ? undefined : spell(value);

@@ -11,6 +11,7 @@ import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { restoreFlags } from "../../cli/flags/key-flags.ts";
 import { identityFlag, timelineFlags } from "../../cli/flags/recovery-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
+import { warnOfEarlyProgress } from "../../cli/keys/past.ts";
 import { Records } from "../../cli/keys/records.ts";
 import {
   hasExpired,
@@ -89,6 +90,8 @@ async function run(call: Call): Promise<number> {
   const options = { deadlineMs: commandDeadline(values) };
   const restored = await withClient(session.options, async (client) => {
     const { kvs } = await client.call(KVService.range, { key }, { ...options, repeatable: true });
+    // Only the last delete is searched in the history.
+    if (kvs.length === 0 && revision === 0) await warnOfEarlyProgress(call, client, options);
     let before = await lastVersionBefore(client, kvs[0], key, revision, options);
     if (before === undefined && revision !== 0) {
       throw notChanged(

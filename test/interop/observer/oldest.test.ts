@@ -33,6 +33,17 @@ test("a delete is undone in etcd 3.5.0, after a wait that is no timeout", async 
   expect((await ctl("get /app/a")).stdout).toBe("/app/a\nbefore\n");
 });
 
+test.each([
+  [FIRST_3_5.name, FIRST_3_5, true],
+  [FIRST_3_6.name, FIRST_3_6, false],
+])("history and the undo of one key say whether %s can hide changes", async (_, etcd, warns) => {
+  const { observed, ctl } = await clusterOf(etcd);
+  await observed.put("a", "before");
+  await ctl("del a");
+  for (const words of ["history a", "undo a --dry-run"])
+    expect((await ctl(words)).stderr.includes("where its history ends"), words).toBe(warns);
+});
+
 test("a compacted delete is undone in etcd 3.6.0", async () => {
   const { observed, ctl } = await clusterOf(FIRST_3_6);
   await observed.start();
