@@ -87,3 +87,27 @@ test.each([true, false])(
     expect(await ended).toBe(GrpcCode.ok);
   },
 );
+
+test.each([
+  ["fails", rpcErrors.timeout, false, [rpcErrors.timeout.message]],
+  ["fails during a stop", rpcErrors.stopped, true, []],
+  ["succeeds", undefined, false, []],
+])("whether a cleanup that %s is reported", async (_, error, isStopping, expected) => {
+  const txn: Method = {
+    kind: "unary",
+    handler: (call) => (error ? call.fail(error.code, error.message) : call.respond(Buffer.of())),
+  };
+  const reported: string[] = [];
+  const needs = {
+    calls: LocalCalls.of(new Map([[KVService.txn.path, txn]]), systemClock),
+    access: openAccess(),
+    isStopping: () => isStopping,
+    mayHaveEtcdMembers: () => true,
+    cleanupFailed: (_: string, failure: unknown) => reported.push((failure as Error).message),
+  };
+  const [path, handler] = forCaller(needs, KVService.txn, (_keys, request, cleanup) =>
+    cleanup.ask(KVService.txn, request),
+  );
+  await codeOf(new Map([[path, { kind: "unary", handler }]]), path, Buffer.of());
+  expect(reported).toEqual(expected);
+});

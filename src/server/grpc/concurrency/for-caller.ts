@@ -14,6 +14,8 @@ export interface Coordination {
   readonly isStopping: () => boolean;
   /** False only if every other member is known to run etcdx. */
   readonly mayHaveEtcdMembers: () => boolean;
+  /** The key of a failed call may have stayed in its queue. */
+  readonly cleanupFailed?: (peerAddress: string, error: unknown) => void;
 }
 
 /**
@@ -50,7 +52,10 @@ function cleanupFor(needs: Coordination, peerAddress: string, username: string):
       // A member may return as etcd while the cleanup waits, which then withdraws it.
       const hasClientLeft = cannotWait ? undefined : needs.mayHaveEtcdMembers;
       const keys = new CallerKeys(needs.calls, { ...origin, cannotWait, hasClientLeft });
-      return keys.ask(method, request);
+      return keys.ask(method, request).catch((error: unknown) => {
+        if (!needs.isStopping()) needs.cleanupFailed?.(peerAddress, error);
+        throw error;
+      });
     },
   };
 }
