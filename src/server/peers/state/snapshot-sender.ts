@@ -13,6 +13,7 @@ import type { SnapshotObserver } from "../peer-metrics.ts";
 import type { PeerClient } from "../peer-request.ts";
 import type { Transport } from "../transport.ts";
 import { takesPageSnapshots } from "./page-format.ts";
+import { repeatedSnapshotsLog } from "./repeated-snapshots-log.ts";
 import { postSnapshot, type StateStream } from "./snapshot-post.ts";
 
 const CALLER = "peers/state/snapshot-sender.ts";
@@ -45,20 +46,24 @@ export class SnapshotSender {
   readonly #failedPageSnapshots = new Set<bigint>();
   readonly #rate = new ByteRate(SENT_BYTES_PER_SECOND_MAX);
   readonly #stop = new AbortController();
+  readonly #warnOfSeries: ReturnType<typeof repeatedSnapshotsLog>;
 
   constructor(options: SnapshotSenderOptions) {
     this.#options = options;
+    this.#warnOfSeries = repeatedSnapshotsLog(options.logger);
   }
 
   /** Sends the snapshot that a raft message requests. */
   async send(message: Message): Promise<void> {
-    const { transport, logger, observer, sent } = this.#options;
+    const { transport, clock, logger, observer, sent } = this.#options;
     const { to } = message;
     if (this.#sending.size >= SENDING_MAX || this.#sending.has(to)) return sent(to, false);
     this.#sending.add(to);
     const ended = observer.began(to);
     try {
+      const startMs = clock.monotonicMs();
       await this.#send(message);
+      this.#warnOfSeries(to, startMs, clock.monotonicMs());
       ended(true);
       sent(to, true);
     } catch (error) {
