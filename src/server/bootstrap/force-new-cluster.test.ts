@@ -48,7 +48,10 @@ test("what was not committed is replaced by the removal of the others", () => {
   const forced = forceNewCluster(log, openMemoryBackend(), {
     logger: { enabled: () => true, log: write },
   });
-  expect(warnings).toEqual(["--force-new-cluster removes all other members at each start"]);
+  expect(warnings).toEqual([
+    "discarded entries whose writes may have been acknowledged",
+    "--force-new-cluster removes all other members at each start",
+  ]);
   const changes = forced.entries.slice(6).map(({ type, index, term, data }) => {
     expect(type).toBe(EntryType.confChange);
     return { index, term, kind: memberChangeOf(decodeConfChange(data)).kind };
@@ -92,4 +95,14 @@ test.for<[string, ((own: bigint) => Entry) | undefined]>([
   const { entries, hardState } = forceNewCluster(log, openMemoryBackend(), options);
   expect(entries.slice(0, LAST)).toEqual(log.entries.slice(0, LAST));
   expect([entries.length, hardState.commit]).toEqual([LAST + 2, LAST + 2]);
+});
+
+test("a WAL without uncommitted entries gets no warning of lost writes", () => {
+  const texts: string[] = [];
+  const logger: Logger = { enabled: () => true, log: (_level, _, text) => texts.push(text) };
+  forceNewCluster(openLogOfThree(new SimDisk(), LAST), openMemoryBackend(), { logger });
+  expect(texts).toEqual([
+    "forcing restart member",
+    "--force-new-cluster removes all other members at each start",
+  ]);
 });

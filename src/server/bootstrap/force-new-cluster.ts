@@ -50,6 +50,11 @@ export function forceNewCluster(
     "discarded-entries": opened.entries.length - committed.length,
     "removed-members": changes.filter(({ kind }) => kind === "remove").length,
   });
+  if (committed.length < opened.entries.length) {
+    logger.log("warn", CALLER, "discarded entries whose writes may have been acknowledged", {
+      "next-step": `check your clients' writes after entry ${commit}; util recover on another member's directory keeps such entries`,
+    });
+  }
   logger.log("warn", CALLER, "--force-new-cluster removes all other members at each start", {
     "next-step": "remove the flag before the next start, then add members",
   });
