@@ -182,3 +182,19 @@ test("a removal finds a stalled voter that has had nothing to write", async () =
   });
   expect(await changes.remove(2n)).toEqual({ kind: "refused", error: unhealthy });
 });
+
+test.each([
+  [true, 0, 1],
+  [true, 1, 0],
+  [false, 0, 0],
+])(
+  "with --add-as-learner %s and %i places for learners, a new voter gets %i warnings",
+  async (addsAsLearner, learnersMax, count) => {
+    const texts: string[] = [];
+    const log: typeof silentLogger.log = (level, _, text) => texts.push(`${level}: ${text}`);
+    const logger = { ...silentLogger, log };
+    await changesOf([], addsAsLearner, false, { learnersMax, logger }).add(["http://a:1"], false);
+    const warning = "warn: a new member counts for the quorum before it has started";
+    expect(texts.filter((text) => text.startsWith("warn"))).toEqual(Array(count).fill(warning));
+  },
+);

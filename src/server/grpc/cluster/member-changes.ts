@@ -110,6 +110,11 @@ export class MemberChanges {
     const member = { id, peerUrls, name: "", clientUrls: [], isLearner: joinsAsLearner };
     if (displaced !== undefined) await this.#propose({ kind: "promote", id: displaced.id });
     const outcome = await this.#propose({ kind: "add", member });
+    if (addsAsLearner && !joinsAsLearner && outcome.kind !== "refused") {
+      const text = "a new member counts for the quorum before it has started";
+      const fix = "--max-learners is reached: start the member now, or writes can stop";
+      this.#dependencies.logger.log("warn", CALLER, text, { "member-id": id.toString(16), fix });
+    }
     // A concurrent request has taken the last place for a learner.
     const isLate = outcome.kind === "refused" && outcome.error === rpcErrors.tooManyLearners;
     const isFullNow = members().filter((each) => each.isLearner).length >= learnersMax;
