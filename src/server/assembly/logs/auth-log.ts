@@ -18,6 +18,12 @@ export function authLog(logger: Logger): AuthChanged {
   return (change, facts) => {
     const [message, fields] = lineOf(change, facts);
     logger.log("info", CALLER, message, { ...fields, "requested-by": facts.by });
+    const isAdded = change.kind === "authUserAdd" || change.kind === "authRoleAdd";
+    if (isAdded && !change.message.name.isWellFormed()) {
+      logger.log("warn", CALLER, "added a user or role whose name is not UTF-8", {
+        fix: "delete it through etcd 3.5 or 3.6: etcd 3.7 and etcdx 0.8.0 cannot use such a name, and can exit",
+      });
+    }
     if (!addsLongName(change)) return;
     logger.log("warn", CALLER, "added a user or role whose name is too long for etcdx 0.8.0", {
       fix:
