@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+export const RANDOM_BOUND_MAX = 2 ** 32;
+
 /** Randomness, passed in so that a seed can replay a run. */
 export interface Random {
-  /** A whole number in [0, bound); `bound` is in 1..2^32. */
+  /** A whole number in [0, bound); `bound` is from 1 to `RANDOM_BOUND_MAX`. */
   intBelow(bound: number): number;
 }

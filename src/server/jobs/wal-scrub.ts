@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Logger } from "../../base/contracts/logger.ts";
-import type { Random } from "../../base/contracts/random.ts";
+import { RANDOM_BOUND_MAX, type Random } from "../../base/contracts/random.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
 import { WalError } from "../../core/wal/index.ts";
@@ -9,8 +9,6 @@ import { WalError } from "../../core/wal/index.ts";
 const CALLER = "jobs/wal-scrub.ts";
 /** A step reads a megabyte. */
 const STEP_PAUSE_MS = 100;
-/** The largest bound of a random number. */
-const JITTER_MS_MAX = 2 ** 32;
 
 export interface WalScrubOptions {
   /** The longest time between two passes. */
@@ -35,7 +33,7 @@ export function scrubWalPeriodically(options: WalScrubOptions): Cancel {
   let steps: Generator<void> | undefined;
   // Members that started together must not stop together.
   const nextPass = (): Cancel =>
-    timers.after(halfMs + random.intBelow(Math.min(halfMs, JITTER_MS_MAX)), step);
+    timers.after(halfMs + random.intBelow(Math.min(halfMs, RANDOM_BOUND_MAX)), step);
   let cancel = nextPass();
 
   function step(): void {

@@ -24,7 +24,8 @@ test.runIf(orLeftOut(command !== undefined, "our server is not built"))(
       args: [
         `--grpc-keepalive-interval=${LONG}`,
         `--grpc-keepalive-timeout=${LONG}`,
-        `--watch-progress-notify-interval=${LONG}`,
+        // A tenth of this, the jitter, exceeds 2^32 ms.
+        "--watch-progress-notify-interval=12000h",
       ],
     });
     const client = new GrpcClient(server.endpoint);

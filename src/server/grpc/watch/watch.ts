@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { rpcErrors } from "../../../api/rpc-errors.ts";
-import type { Random } from "../../../base/contracts/random.ts";
+import { RANDOM_BOUND_MAX, type Random } from "../../../base/contracts/random.ts";
 import { heldWatch } from "../../../base/failpoint.ts";
 import type { WatchHub } from "../../../core/mvcc/watch/index.ts";
 import { wantsLeader } from "../gate.ts";
@@ -68,6 +68,7 @@ export class WatchService {
   constructor(options: WatchServiceOptions) {
     const { hub, access, startTimer, observer, wake, random } = options;
     const intervalMs = progressIntervalMs(options.progressIntervalMs);
+    const jitterMs = Math.min(Math.ceil(intervalMs / PROGRESS_JITTER_PARTS), RANDOM_BOUND_MAX);
     this.#context = {
       hub,
       access,
@@ -76,8 +77,7 @@ export class WatchService {
       wake,
       memory: options.memory ?? { bytesMax: 0, freeBytes: () => Number.POSITIVE_INFINITY },
       encoder: new WatchEncoder(options.clusterId, options.memberId, options.raftTerm),
-      progressIntervalMs: () =>
-        intervalMs + random.intBelow(Math.ceil(intervalMs / PROGRESS_JITTER_PARTS)),
+      progressIntervalMs: () => intervalMs + random.intBelow(jitterMs),
       fragmentBytes: options.requestBytesMax + REQUEST_OVERHEAD_BYTES,
       onClosed: (session) => this.#sessions.delete(session),
     };
