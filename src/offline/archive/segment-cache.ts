@@ -17,6 +17,7 @@ const READ_AHEAD = 8;
 export class SegmentCache {
   readonly #disk: Disk;
   readonly #segments: readonly SegmentFile[];
+  #positions: ReadonlyMap<SegmentFile, number> | undefined;
   readonly #identities: readonly string[];
   readonly #bodies = new Map<SegmentFile, Promise<SegmentBody | string>>();
 
@@ -31,7 +32,8 @@ export class SegmentCache {
   read(file: SegmentFile): Promise<SegmentBody | string> {
     const body = this.#start(file);
     if (!isBucketUrl(file.path)) return body;
-    const next = this.#segments.indexOf(file) + 1;
+    this.#positions ??= new Map(this.#segments.map((each, at) => [each, at]));
+    const next = (this.#positions.get(file) ?? -1) + 1;
     // A failed download is reported when its segment is read.
     for (const ahead of this.#segments.slice(next, next + READ_AHEAD))
       this.#start(ahead).catch(() => {});
