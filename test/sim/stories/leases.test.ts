@@ -6,13 +6,16 @@ import { ClusterVersionSetRequest } from "../../../src/api/gen/membershippb.ts";
 import { EXPIRY_INTERVAL_MS } from "../../../src/core/lease/index.ts";
 import { EXPIRED_PER_INTERVAL_MAX } from "../../../src/core/lease/lessor.ts";
 import { REVOKES_IN_FLIGHT_MAX } from "../../../src/core/lease/revocations.ts";
-import { lateRenewal } from "../late-renewal.ts";
+import { MessageType } from "../../../src/core/raft/index.ts";
+import { lateRenewal, renews } from "../late-renewal.ts";
 import { lateRevoke } from "../late-revoke.ts";
 import { story, valueAt } from "../story.ts";
 
 const TTL_SECONDS = 10;
 /** After this time the store is on the disk, too. */
 const COMMITTED_MS = 3000;
+/** After a stall of this length, a leader withholds its heartbeats, but still leads. */
+const SILENT_MS = 2500;
 
 test.each([0, COMMITTED_MS])(
   "a lease runs anew for its whole time after a crash, %i ms after its last change",
@@ -80,6 +83,48 @@ test("thousands of leases that expire together leave puts being answered", () =>
 test("a former leader does not forward the revoke of an expired lease", lateRevoke);
 
 test("a former leader does not renew a lease for a member of a later term", lateRenewal);
+
+test("a leader does not renew a lease whose revoke a follower has committed by itself", () =>
+  story(
+    3,
+    async (cluster) => {
+      const [leader, follower] = [await cluster.leader(), await cluster.follower()];
+      await cluster.grant(1n, TTL_SECONDS);
+      await cluster.put("a", "1");
+      await cluster.run(300);
+      let isDropping = true;
+      cluster.keep(({ type }) => isDropping && type === MessageType.MsgAppResp);
+      cluster.world.leases.unwanted(1n);
+      const revoke = cluster.propose(
+        follower,
+        "leaseRevoke",
+        LeaseRevokeRequest.encode({ ID: 1n }),
+      );
+      await cluster.until(() => revoke.outcome !== undefined, "a lease is revoked");
+      expect(await renews(cluster, follower, leader)).toBe(false);
+      isDropping = false;
+    },
+    { followerCommitChance: 100 },
+  ));
+
+test("a forwarded renewal needs no heartbeat, unless the leader withholds them in a stall", () =>
+  story(3, async (cluster) => {
+    const [leader, follower] = [await cluster.leader(), await cluster.follower()];
+    await cluster.grant(1n, 60);
+    await cluster.run(300);
+    const { MsgHeartbeatResp, MsgTimeoutNow, MsgPreVote, MsgVote } = MessageType;
+    let dropped: number[] = [MsgHeartbeatResp];
+    cluster.keep(({ type }) => dropped.includes(type));
+    expect(await renews(cluster, follower, leader)).toBe(true);
+    dropped = [MsgTimeoutNow, MsgPreVote, MsgVote];
+    leader.stallMs = 8000;
+    leader.stallEndMs = cluster.world.schedule.nowMs + leader.stallMs;
+    cluster.write(leader, "a", "1");
+    await cluster.run(SILENT_MS);
+    expect(await renews(cluster, follower, leader)).toBe(false);
+    dropped = [];
+    await cluster.run(leader.stallMs);
+  }));
 
 test("a leader that was paused does not end a lease that another one has renewed", () =>
   story(3, async (cluster) => {
