@@ -45,9 +45,9 @@ test("native memory that the caches of pages can hold is a leak only if it grows
   expect([leaks(MIB, 30_000), leaks(2 * MIB, 30_000), leaks(MIB, 10_000)]).toEqual([0, 1, 1]);
 });
 
-test("a process that misses a sample between two others fails the measurement", () => {
-  const samples = [{ heap: 0 }, {}, { heap: MIB }].map((usage) => new Map([[1, usage]]));
-  expect(() => growthOf(samples, FREQUENT)).toThrow("has missed a sample");
+test("a leak that begins after the first window is found", () => {
+  const [timers, heap] = [windowOf("timers", [0, 10]), windowOf("heap", [0, MIB])];
+  expect(leaksOf([timers, heap, heap]).map(([figure]) => figure)).toEqual(["heap"]);
 });
 
 test("objects decide only where the bytes are not resolved", () => {
@@ -61,11 +61,10 @@ test("a cache that has filled is no leak, unlike a table that doubles", () => {
   expect(leaksOf([first, windowOf("heap", [2 * MIB, 2 * MIB, 4 * MIB])])).toHaveLength(1);
 });
 
-test("a child counts if it lives through the window, and must then respond", () => {
+test("a child counts if it lives through the window", () => {
   const sample = (pid: number, usage: Usage) =>
     new Map<number, Usage>([[1, { heap: 0 }]]).set(pid, usage);
   const first = sample(2, { heap: 0 });
   expect(growthOf([first, sample(2, { heap: 5000 })], RARE).bytesPerEvent).toBe(5);
   expect(growthOf([first, sample(3, { heap: 5000 })], RARE).bytesPerEvent).toBe(0);
-  expect(() => growthOf([sample(2, {}), sample(2, {})], RARE)).toThrow("responded to no sample");
 });

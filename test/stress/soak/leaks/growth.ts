@@ -52,15 +52,7 @@ export interface Growth {
 /** The sums of the processes that are in all samples. A process that exits keeps nothing. */
 function valuesOf(samples: readonly Sample[], figure: keyof Usage): number[] {
   const pids = [...(samples[0]?.keys() ?? [])].filter((pid) => samples.every((it) => it.has(pid)));
-  const lasting = pids.filter((pid) => {
-    const responses = samples.map((it) => it.get(pid)?.heap !== undefined);
-    const first = responses.indexOf(true);
-    if (first < 0) throw new Error(`process ${pid} has responded to no sample`);
-    if (responses.slice(first, responses.lastIndexOf(true)).includes(false))
-      throw new Error(`process ${pid} has missed a sample between two others`);
-    return !responses.includes(false);
-  });
-  return samples.map((it) => lasting.reduce((sum, pid) => sum + (it.get(pid)?.[figure] ?? 0), 0));
+  return samples.map((it) => pids.reduce((sum, pid) => sum + (it.get(pid)?.[figure] ?? 0), 0));
 }
 
 function changeOf(samples: readonly Sample[], figure: Figure) {
@@ -102,9 +94,9 @@ export function growthOf(
   };
 }
 
-/** The figures that are in excess in every window, with their growth for each event in the last. */
+/** The figures that are in excess in the last two windows, with their growth for each event in the last. */
 export function leaksOf(windows: readonly Growth[]): [Figure, number][] {
   return [...(windows.at(-1)?.excess ?? [])].filter(([figure]) =>
-    windows.every(({ excess }) => excess.has(figure)),
+    windows.slice(-2).every(({ excess }) => excess.has(figure)),
   );
 }

@@ -78,10 +78,11 @@ export async function measure(event: LeakEvent, options: MeasureOptions): Promis
         growthOf(samples.slice(-rounds - 1), { events, cachedObjects, yearly: event.yearly }),
       );
     }
+    const hasExcess = records.some(({ windows }) => windows.at(-1)?.excess.size !== 0);
+    if (hasExcess && window < WINDOWS_MAX) continue;
     const leaks = records.flatMap(({ subject, windows }) =>
       leaksOf(windows).map(([figure, perEvent]) => ({ subject: subject.name, figure, perEvent })),
     );
-    if (leaks.length > 0 && window < WINDOWS_MAX) continue;
     await stage.purged();
     const growth = records
       .flatMap(({ windows }) => windows.slice(-1))

@@ -6,6 +6,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
+import { setTimeout as delay } from "node:timers/promises";
 import { buildSync } from "esbuild";
 import { errorCode } from "../../../../src/base/system-error.ts";
 import { CACHED_PAGES, CACHED_PAGES_OF_WRITER } from "../../../../src/core/backend/limits.ts";
@@ -18,6 +19,7 @@ export const canSample =
   process.platform === "linux" && process.arch === "x64" && !existsSync("/etc/alpine-release");
 
 const SAMPLE_MS_MAX = 120_000;
+const CHILD_POLL_MS = 50;
 const V8_PAGE_BYTES = 256 * 1024;
 /** The table of readers in LMDB's lock file. */
 const READERS = { offset: 208, slotBytes: 64, pidOffset: 8 };
@@ -98,6 +100,18 @@ async function processUsage(directory: string, pid: number): Promise<Usage> {
   };
 }
 
+/** Waits for a child that is starting or exiting. Undefined if it has exited. */
+async function childUsage(directory: string, parent: number, pid: number) {
+  for (const endMs = performance.now() + SAMPLE_MS_MAX; ; await delay(CHILD_POLL_MS)) {
+    try {
+      return await processUsage(directory, pid);
+    } catch (cause) {
+      if (!childrenOf(parent).includes(pid)) return undefined;
+      if (performance.now() > endMs) throw new Error(`process ${pid} does not respond`, { cause });
+    }
+  }
+}
+
 function diskUsage(dataDir: string, pid: number): Usage {
   const paths = pathsBelow(dataDir);
   let readers = 0;
@@ -129,8 +143,8 @@ export async function takeSample(directory: string, subject: Subject): Promise<S
     [pid, { ...own, series, ...(dataDir && diskUsage(dataDir, pid)) }],
   ]);
   for (const child of childrenOf(pid)) {
-    // A child may be starting or exiting. `growthOf` rejects one that lives on without responding.
-    sample.set(child, await processUsage(directory, child).catch(() => ({})));
+    const usage = await childUsage(directory, pid, child);
+    if (usage !== undefined) sample.set(child, usage);
   }
   return sample;
 }
