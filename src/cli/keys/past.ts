@@ -114,8 +114,9 @@ export async function warnOfEarlyProgress(
   { terminal }: Call,
   client: Client,
   options: CallOptions,
+  repeatable = false,
 ): Promise<boolean> {
-  const optional = { ...options, repeatable: true, isOptional: true };
+  const optional = { ...options, repeatable, isOptional: true };
   const status = client.call(MaintenanceService.status, {}, optional);
   // Later releases may show their status only to root.
   const { version = "" } = (await status.catch(() => undefined)) ?? {};

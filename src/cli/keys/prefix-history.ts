@@ -73,7 +73,7 @@ export interface PrefixHistory extends KeyChanges {
 
 async function forServerVersion(query: HistoryQuery): Promise<HistoryQuery> {
   const { call, client, options } = query;
-  if (!(await warnOfEarlyProgress(call, client, options()))) return query;
+  if (!(await warnOfEarlyProgress(call, client, options(), true))) return query;
   return { ...query, options: () => ({ ...options(), quietMs: EARLY_PROGRESS_QUIET_MS }) };
 }
 
