@@ -52,7 +52,7 @@ export function forceNewCluster(
   });
   if (committed.length < opened.entries.length) {
     logger.log("warn", CALLER, "discarded entries whose writes may have been acknowledged", {
-      "next-step": `check your clients' writes after entry ${commit}; util recover on another member's directory keeps such entries`,
+      "next-step": `check your clients' writes after entry ${commit}; if the cluster had other members, util recover on their directories keeps such entries`,
     });
   }
   logger.log("warn", CALLER, "--force-new-cluster removes all other members at each start", {
