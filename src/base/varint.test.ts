@@ -2,7 +2,14 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { readVarint, varintBytes, writeVarint, writeVarint32, writeVarint64 } from "./varint.ts";
+import {
+  readVarint,
+  readVarint64,
+  varintBytes,
+  writeVarint,
+  writeVarint32,
+  writeVarint64,
+} from "./varint.ts";
 import { WireWriter } from "./wire-writer.ts";
 
 function written(write: (into: Uint8Array) => number): Buffer {
@@ -53,5 +60,17 @@ test("a negative 64-bit integer takes ten bytes", () => {
       expect(bytes).toEqual(reference((writer) => writer.bigint64(value)));
       if (value < 0n) expect(bytes).toHaveLength(10);
     }),
+  );
+});
+
+test("a signed 64-bit integer is read as it was written", () => {
+  const single = fc.nat(63).map((bit) => BigInt.asIntN(64, 1n << BigInt(bit)));
+  fc.assert(
+    fc.property(fc.oneof(single, fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n)), (value) => {
+      const bytes = written((into) => writeVarint64(into, 0, value));
+      const position = { at: 0 };
+      expect([readVarint64(bytes, position), position.at]).toEqual([value, bytes.length]);
+    }),
+    { numRuns: 1000 },
   );
 });
