@@ -91,8 +91,10 @@ function mappingsOf(pid: number): number {
 async function processUsage(directory: string, pid: number): Promise<Usage> {
   const path = join(directory, `${pid}.sock`);
   const request = () => json(connect({ path, signal: AbortSignal.timeout(SAMPLE_MS_MAX) }));
+  const usage = ((await request()) ?? (await request())) as ProcessUsage | null;
+  if (usage === null) throw new Error(`process ${pid} has not reported its memory`);
   return {
-    ...(((await request()) ?? (await request())) as ProcessUsage),
+    ...usage,
     descriptors: readdirSync(`/proc/${pid}/fd`).length,
     threads: readdirSync(`/proc/${pid}/task`).length,
     mappings: mappingsOf(pid),
