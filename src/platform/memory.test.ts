@@ -31,18 +31,6 @@ test("V8 knows the flags that limit and collect heaps", async () => {
   expect(result).toEqual({ isLimited: true, isCollected: true });
 });
 
-test("V8 knows the flags that keep optimized code, and they are set only when allowed", async () => {
-  const changes = await run(`
-    import { cachedDataVersionTag } from "node:v8";
-    // The tag depends on all flags.
-    const changes = (set) => cachedDataVersionTag() !== (set(), cachedDataVersionTag());
-    const postpone = () => memory.postponeMemoryReducer(true);
-    const resume = () => memory.postponeMemoryReducer(false);
-    console.log(JSON.stringify([postpone, memory.keepOptimizedCode, postpone, resume].map(changes)));
-  `);
-  expect(changes).toEqual([false, true, true, true]);
-});
-
 test("a frozen young generation keeps its size, and another one grows", async () => {
   const growth = (setup: string) =>
     run(`

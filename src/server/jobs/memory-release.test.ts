@@ -9,7 +9,6 @@ const MIB = 2 ** 20;
 function member(share = 0) {
   const state = { nowMs: 0, usedMib: 100, liveMib: 100, requests: 0, steps: [] as string[] };
   const load = { writtenBytes: 0, trims: 0, incrementalSeconds: [] as number[] };
-  const reducer = { isPostponed: false };
   const faults = { isHeapLarge: false };
   let timer: { readonly dueMs: number; readonly run: () => void } | undefined;
   const after = (ms: number, run: () => void) => {
@@ -23,9 +22,6 @@ function member(share = 0) {
     writtenBytes: () => load.writtenBytes,
     trim: () => load.trims++,
     collectIncrementally: () => load.incrementalSeconds.push(Math.floor(state.nowMs / 1000)),
-    postponeReducer: (isPostponed) => {
-      reducer.isPostponed = isPostponed;
-    },
     random: { intBelow: (bound) => share * bound },
     collect: () => {
       if (faults.isHeapLarge) return false;
@@ -46,7 +42,7 @@ function member(share = 0) {
     }
     return state.steps.splice(0);
   };
-  return { state, load, reducer, faults, run };
+  return { state, load, faults, run };
 }
 
 test("near the limit garbage is collected, but not again while it does not grow", async () => {
@@ -117,17 +113,4 @@ test.for([
   const { load, run } = member();
   await run(65, rate);
   expect(load.incrementalSeconds).toEqual(seconds);
-});
-
-test("V8's memory reducer is postponed only under light load, and far from the limit", async () => {
-  const { state, reducer, run } = member();
-  const after = async (seconds: number, perSecond: number): Promise<boolean> => {
-    await run(seconds, perSecond);
-    return reducer.isPostponed;
-  };
-  expect([await after(25, 100), await after(10, 100)]).toEqual([false, true]);
-  expect([await after(2, 2000), await after(90, 100)]).toEqual([false, true]);
-  expect([await after(60, 300), await after(60, 100)]).toEqual([false, true]);
-  Object.assign(state, { usedMib: 310, liveMib: 310 });
-  expect([await after(1, 100), await after(60, 100)]).toEqual([false, false]);
 });

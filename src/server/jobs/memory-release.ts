@@ -38,8 +38,6 @@ export interface MemoryReleaseOptions {
   readonly collect: () => boolean;
   /** Lets each thread whose heap has grown collect in steps. */
   readonly collectIncrementally: () => void;
-  /** Whether V8's memory reducer must wait, because the incremental collections do its work. */
-  readonly postponeReducer: (isPostponed: boolean) => void;
   /** Returns free memory to the system. */
   readonly trim: () => void;
   readonly clock: Clock;
@@ -96,7 +94,6 @@ export class MemoryRelease {
       isHeavy || isNearLimit ? LOOK_GAP_MS : LIGHT_LOOK_GAP_MS,
       this.#look,
     );
-    if (isHeavy || isNearLimit) this.#options.postponeReducer(false);
     if (nowMs < this.#pausedUntilMs) return;
     if (isNearLimit && hasGrown && this.#collect()) return;
     if (!isHeavy) this.#trim(nowMs, used);
@@ -104,9 +101,7 @@ export class MemoryRelease {
     if (nowMs < atMs) return;
     // Also under heavy load, or all members would collect when that ends.
     this.#incremental = this.#nextIncremental(nowMs);
-    const isLight = !isHeavy && this.#requestsSoFar() <= requestsMax;
-    this.#options.postponeReducer(isLight && !isNearLimit);
-    if (isLight) this.#options.collectIncrementally();
+    if (!isHeavy && this.#requestsSoFar() <= requestsMax) this.#options.collectIncrementally();
   };
 
   #nextIncremental(nowMs: number) {
