@@ -88,6 +88,8 @@ export async function login(stage: Stage, name: RouteName): Promise<Repeater> {
         await delay((TOKEN_TTL_SECONDS + 1) * 1000);
         return /invalid auth token/.test(await use(token).then(() => "", String));
       });
+      // Only a login removes the expired tokens of others.
+      await route.call(AuthService.authenticate, root);
     },
   };
 }

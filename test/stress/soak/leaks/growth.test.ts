@@ -45,6 +45,13 @@ test("native memory that the caches of pages can hold is a leak only if it grows
   expect([leaks(MIB, 30_000), leaks(2 * MIB, 30_000), leaks(MIB, 10_000)]).toEqual([0, 1, 1]);
 });
 
+test("the objects of cached pages are no leak, but take at most about 8 bytes for each event", () => {
+  const sample = (heap: number, cacheable: number) => new Map([[1, { heap, cacheable }]]);
+  const leaks = (bytes: number, cacheable: number) =>
+    leaksOf([growthOf([sample(0, cacheable), sample(bytes, cacheable)], FREQUENT)]).length;
+  expect([leaks(40_000, MIB), leaks(42_000, MIB), leaks(40_000, 0)]).toEqual([0, 1, 1]);
+});
+
 test("a leak that begins after the first window is found", () => {
   const [timers, heap] = [windowOf("timers", [0, 10]), windowOf("heap", [0, MIB])];
   expect(leaksOf([timers, heap, heap]).map(([figure]) => figure)).toEqual(["heap"]);

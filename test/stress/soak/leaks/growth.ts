@@ -3,6 +3,8 @@
 // Judges the samples of one window of events. A leak never gives memory back, so the largest decrease
 // between samples shows how much a figure varies for other reasons, such as buffers and caches.
 
+import { PAGE_BYTES } from "../../../../src/core/backend/pages/format.ts";
+
 export const MIB = 2 ** 20;
 export const YEARLY_BYTES_MAX = 32 * MIB;
 
@@ -24,6 +26,8 @@ const NOISE_MIN = {
 const OBJECTS_PER_EVENT_MAX = 0.5;
 /** Native growth up to this rate may be that of the caches of pages. */
 const CACHED_BYTES_PER_EVENT = 80;
+/** The heap's bytes for one of `Repetitions.cachedObjects`, and for the four objects of a cached page. */
+const CACHED_HEAP_BYTES = { object: 64, page: 416 };
 
 export type Figure = keyof typeof NOISE_MIN;
 /** `cacheable` is the most bytes that the caches of pages can hold, given the size of the store's file. */
@@ -74,14 +78,17 @@ export function growthOf(
   const bound = bytes + heap.noise + native.noise;
   const bytesMax = (YEARLY_BYTES_MAX * events) / yearly;
   const objectsMax = OBJECTS_PER_EVENT_MAX * events + cachedObjects;
+  // The caches of pages go on filling long after the file has stopped growing.
   const cacheable = Math.max(...valuesOf(samples, "cacheable"));
+  const pageBytes = Math.min(cacheable, CACHED_BYTES_PER_EVENT * events);
+  const cachedHeap =
+    CACHED_HEAP_BYTES.object * cachedObjects + (CACHED_HEAP_BYTES.page * pageBytes) / PAGE_BYTES;
   const excess = new Map<Figure, number>();
   for (const figure of Object.keys(NOISE_MIN) as Figure[]) {
     const { growth, noise } = changeOf(samples, figure);
     if (growth <= noise) continue;
-    // The caches of pages go on filling long after the file has stopped growing.
-    if (figure === "native" && growth <= Math.min(cacheable, CACHED_BYTES_PER_EVENT * events))
-      continue;
+    if (figure === "native" && growth <= pageBytes) continue;
+    if (figure === "heap" && growth <= noise + cachedHeap) continue;
     if ((figure === "heap" || figure === "native") && bytes <= bytesMax) continue;
     if (figure === "objects" && (bound <= bytesMax || growth <= objectsMax)) continue;
     excess.set(figure, growth / events);

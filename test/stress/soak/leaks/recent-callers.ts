@@ -11,11 +11,32 @@ import {
   FRAME_HEADERS,
 } from "../../../../src/http2/frames.ts";
 import { CALLERS_MAX } from "../../../../src/server/clients/records.ts";
-import { FrameConnection, requestHeaders } from "../../../support/harness/frame-connection.ts";
+import { FrameConnection } from "../../../support/harness/frame-connection.ts";
 import { grpcFrame } from "../../../support/harness/grpc-frame.ts";
 
 const CALLS_IN_FLIGHT = 64;
 const WINDOW_BYTES = 16 * 1024 * 1024;
+
+/** HPACK: `:method: POST` and `:scheme: http`, a field that enters the dynamic table, and that table's newest field. */
+const HPACK = { postOverHttp: [0x83, 0x86], toBeIndexed: 0x40, newest: 0x80 | 62 };
+
+/**
+ * The headers of the first call, and those of later calls, which refer to the first. Otherwise each caller would
+ * have its own strings, whose size changes by 32 bytes whenever V8 flattens one: by 128 KiB in all.
+ */
+function sharedHeaders(path: string, authority: string): { first: Buffer; later: Buffer } {
+  const fields = Object.entries({
+    ":path": path,
+    ":authority": authority,
+    "content-type": "application/grpc",
+    te: "trailers",
+  }).map(([name, value]) => encodeField(name, value).fill(HPACK.toBeIndexed, 0, 1));
+  const indexes = fields.map((_, age) => HPACK.newest + age).reverse();
+  return {
+    first: Buffer.concat([Buffer.from(HPACK.postOverHttp), ...fields]),
+    later: Buffer.from([...HPACK.postOverHttp, ...indexes]),
+  };
+}
 
 /** Replaces the recent callers of a member's only client thread by the same ones each time. */
 export async function replaceRecentCallers(port: number): Promise<void> {
@@ -24,7 +45,7 @@ export async function replaceRecentCallers(port: number): Promise<void> {
     stream: WINDOW_BYTES,
   });
   const { path, request } = KVService.range;
-  const common = requestHeaders(path, connection.authority);
+  const { first, later } = sharedHeaders(path, connection.authority);
   const message = grpcFrame(request.encode({ key: Uint8Array.of(1), serializable: true }));
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   let sent = 0;
@@ -32,7 +53,10 @@ export async function replaceRecentCallers(port: number): Promise<void> {
   const sendMore = (): void => {
     const frames: Buffer[] = [];
     for (; sent < Math.min(ended + CALLS_IN_FLIGHT, CALLERS_MAX); sent++) {
-      const headers = Buffer.concat([common, encodeField("caller", String(sent))]);
+      const headers = Buffer.concat([
+        sent === 0 ? first : later,
+        encodeField("caller", String(sent)),
+      ]);
       frames.push(encodeFrame(FRAME_HEADERS, FLAG_END_HEADERS, 2 * sent + 1, headers));
       frames.push(encodeFrame(FRAME_DATA, FLAG_END_STREAM, 2 * sent + 1, message));
     }

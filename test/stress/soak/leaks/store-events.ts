@@ -157,7 +157,9 @@ export async function bucketDown(stage: Stage): Promise<Repeater> {
 export async function comparison(stage: Stage): Promise<Repeater> {
   const cluster = await stage.start(1);
   const observer = await cluster.announce(stage.command, { isLearner: true });
-  await cluster.begin(observer, [...JOINING, "--observer", "--rejoin=false"]);
+  // As `observe` does. Without an archive, an observer keeps the time of each of its last 1,000 reads.
+  const archive = [...archiveFlags(stage), "--archive-interval=1s"];
+  await cluster.begin(observer, [...JOINING, "--observer", "--rejoin=false", ...archive]);
   await stage.until(
     "observer",
     () => cluster.member(observer).process?.log.includes("ready to serve") === true,
