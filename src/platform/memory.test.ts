@@ -31,6 +31,26 @@ test("V8 knows the flags that limit and collect heaps", async () => {
   expect(result).toEqual({ isLimited: true, isCollected: true });
 });
 
+test("optimized code outlasts collections during which its class has no object", async () => {
+  const staysOptimized = (setup: string) =>
+    run(`
+    import { measureMemory } from "node:vm";
+    ${setup}
+    memory.setV8Flag("--allow-natives-syntax");
+    const v8 = (name) => new Function("f", "return %" + name + "(f)");
+    globalThis.Call = class { constructor() { this.id = 1; } };
+    const idOf = (call) => call.id;
+    for (const step of ["PrepareFunctionForOptimization", "OptimizeFunctionOnNextCall"]) {
+      v8(step)(idOf);
+      (() => [idOf(new Call()), idOf(new Call())])();
+    }
+    for (let count = 0; count < 10; count++) await measureMemory({ execution: "eager" });
+    console.log(v8("ActiveTierIsTurbofan")(idOf));
+  `);
+  expect(await staysOptimized("memory.keepOptimizedCode();")).toBe(true);
+  expect(await staysOptimized("")).toBe(false);
+});
+
 test("a frozen young generation keeps its size, and another one grows", async () => {
   const growth = (setup: string) =>
     run(`

@@ -8,7 +8,7 @@ import { allowIncrementalCollection } from "../../base/incremental-collection.ts
 import { requireServerPlatform } from "../../base/server-platform.ts";
 import { detectDefaultHost } from "../../platform/default-host.ts";
 import { createFileReader, READ_MS_MAX } from "../../platform/file-reader.ts";
-import { limitNurseries, setHeapGrowth } from "../../platform/memory.ts";
+import { keepOptimizedCode, limitNurseries, setHeapGrowth } from "../../platform/memory.ts";
 import type { ServiceState } from "../../platform/service-manager.ts";
 import {
   catchStopSignals,
@@ -83,6 +83,7 @@ export const startServer: StartServer = async (config, logger) => {
   if (nurseryMib !== undefined) limitNurseries(nurseryMib);
   setHeapGrowth(heapGrowthPercent);
   allowIncrementalCollection();
+  keepOptimizedCode();
   return embed.startEtcd(config, logger);
 };
 
