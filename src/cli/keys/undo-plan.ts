@@ -15,6 +15,12 @@ import { hasExpired, isLockKey } from "./restore-key.ts";
 
 export const LOCK = "a lock or election";
 
+/**
+ * The leases that are looked up only for `staysDeleted`, since each takes a round trip.
+ * Further ones count as expired if all of these have.
+ */
+export const SAMPLED_LEASES_MAX = 16;
+
 type Action = "restore" | "delete" | "keep" | "skip";
 
 export interface Step {
@@ -34,10 +40,19 @@ export async function plan(query: HistoryQuery, history: PrefixHistory): Promise
   const unseen = new Map(history.keys);
   const steps: Step[] = [];
   const expired = new Map([[0n, false]]);
+  const sample: boolean[] = [];
+  const hasLeaseExpired = async (lease: bigint, isRestorable: boolean): Promise<boolean> => {
+    const known = expired.get(lease);
+    if (known !== undefined) return known;
+    if (!isRestorable && sample.length === SAMPLED_LEASES_MAX) return !sample.includes(false);
+    const isExpired = await hasExpired(client, lease, options());
+    expired.set(lease, isExpired);
+    if (!isRestorable) sample.push(isExpired);
+    return isExpired;
+  };
   const add = async (name: string, change: KeyChange, now?: KeyValue): Promise<void> => {
     const lease = (now === undefined ? change.first : change.before)?.lease ?? 0n;
-    if (!expired.has(lease)) expired.set(lease, await hasExpired(client, lease, options()));
-    const isExpired = expired.get(lease) === true;
+    const isExpired = await hasLeaseExpired(lease, change.before !== undefined);
     const dropsLease = isExpired && call.values.bool("drop-expired-leases");
     const before = change.before && dropsLease ? { ...change.before, lease: 0n } : change.before;
     const lacksLease = isExpired && !dropsLease;

@@ -3,6 +3,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { SAMPLED_LEASES_MAX } from "../../../src/cli/keys/undo-plan.ts";
 import { utilProgram } from "../../../src/commands/util/index.ts";
 import {
   archiveSegmentName,
@@ -10,6 +11,7 @@ import {
   snapshotMarkerDirectory,
 } from "../../../src/member/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { readMetric } from "../../support/harness/metrics.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { runOwn } from "../golden/run-ctl.ts";
 import { archivedMember } from "./archived-member.ts";
@@ -42,6 +44,32 @@ test("an undo that leaves keys deleted names a command that brings them back, an
   const rest = await ctl(`${/run: etcdx ctl (.*)/.exec(first.stderr)?.[1]} --yes`);
   expect([rest.code, rest.stderr]).toEqual([0, ""]);
   expect(await member.values("/a/")).toBe("/a/1=old /a/2=old /a/3=old /a/4=new /a/5=new /a/6=new");
+});
+
+test("the warning of later deletes looks up a limited number of leases, and ends after its advice", async () => {
+  const member = await archivedMember();
+  const ctl = (line: string) => member.ctl(...line.split(" "));
+  const count = 2 * SAMPLED_LEASES_MAX;
+  const expiring = [];
+  for (let at = 0; at < count; at++) {
+    await member.etcd.put(`/a/alive${at}`, "", { lease: await member.etcd.lease(600) });
+    const lease = await member.etcd.lease(600);
+    await member.etcd.put(`/a/expired${at}`, "", { lease });
+    expiring.push(lease);
+  }
+  const to = await member.etcd.put("/a/mistake", "");
+  await ctl("del /a/mistake");
+  await ctl("del --prefix /a/alive");
+  const undo = `undo --prefix /a/ --to ${to}`;
+  expect((await ctl(`${undo} --dry-run`)).stderr).toContain(`not bring back ${count} keys`);
+  const lookups = { grpc_method: "LeaseTimeToLive" };
+  expect(await readMetric(member.clientUrl, "grpc_server_started_total", lookups)).toBe(
+    SAMPLED_LEASES_MAX,
+  );
+
+  for (const lease of expiring) await lease.release();
+  await ctl(`${undo} --deleted --yes`);
+  expect(await ctl(`${undo} --dry-run`)).toMatchObject({ code: 0, stderr: "" });
 });
 
 test("a restore warns of a duration for several members, and of a snapshot that it lacks", async () => {
