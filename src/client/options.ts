@@ -80,7 +80,10 @@ export interface CallOptions {
    * Such a call leaves a member that is silent or cannot serve.
    */
   readonly repeatable?: boolean;
-  /** Whether the caller ignores a failure, which is then not passed to `onAttemptFailure`. */
+  /**
+   * Whether the caller ignores a failure, which is then not passed to `onAttemptFailure`.
+   * @internal
+   */
   readonly isOptional?: boolean;
 }
 

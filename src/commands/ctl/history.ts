@@ -49,8 +49,10 @@ async function run(call: Call): Promise<number> {
   // Programs that read the text know it without times.
   const hasTimes = !records.isText || isInteractive(call);
   const tell = async (client: Client, times: RevisionTimes): Promise<void> => {
-    const oldest = await oldestRevision(client, key, options);
-    await warnOfEarlyProgress(call, client, options);
+    const [oldest] = await Promise.all([
+      oldestRevision(client, key, options),
+      warnOfEarlyProgress(call, client, options),
+    ]);
     const versions = keyVersions(client, key, oldest, options, hasTimes ? times : undefined);
     for await (const { revision, version, value, timeMs } of versions) {
       const shown = value === undefined ? undefined : spell(value);

@@ -90,9 +90,11 @@ async function run(call: Call): Promise<number> {
   const options = { deadlineMs: commandDeadline(values) };
   const restored = await withClient(session.options, async (client) => {
     const { kvs } = await client.call(KVService.range, { key }, { ...options, repeatable: true });
-    // Only the last delete is searched in the history.
-    if (kvs.length === 0 && revision === 0) await warnOfEarlyProgress(call, client, options);
-    let before = await lastVersionBefore(client, kvs[0], key, revision, options);
+    let [before] = await Promise.all([
+      lastVersionBefore(client, kvs[0], key, revision, options),
+      // Only the last delete is searched in the history.
+      kvs.length === 0 && revision === 0 && warnOfEarlyProgress(call, client, options),
+    ]);
     if (before === undefined && revision !== 0) {
       throw notChanged(
         `the key did not exist at revision ${revision}; \`history\` lists its revisions, and ` +
