@@ -31,12 +31,15 @@ export class SpaceWarnings {
   }
 }
 
+/** The disk that the WAL can need with the default flags. */
+export const PLANNED_WAL_BYTES = 2 ** 30;
+
 /**
  * The disk that a full quota can need: with small values the store's file takes three and a half quotas,
  * and a received snapshot as much again (docs/space.md). The rest is for the WAL.
  */
 export function plannedDiskBytes(quotaBytes: number): number {
-  return 7 * quotaBytes + 2 ** 30;
+  return 7 * quotaBytes + PLANNED_WAL_BYTES;
 }
 
 /**

@@ -41,7 +41,7 @@ export function buildFileWatch(parts: Parts): FileWatch {
     askPeers: () =>
       Promise.all(others().map(({ peerUrls }) => fetchDefragmentation(client, peerUrls))),
     rank: () => others().filter(({ id }) => id < memberId).length,
-    reportDisk: (isFull) => member.quotaGate.reportDisk(isFull),
+    reportDisk: (isFull, isLow) => member.quotaGate.reportDisk(isFull, isLow),
     clock,
     timers,
     logger,

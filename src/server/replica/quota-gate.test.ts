@@ -86,6 +86,17 @@ test.each([
   expect(state.isActive).toBe(isActive);
 });
 
+test("on a low disk, compacted rows raise the alarm at 125 % of the quota", () => {
+  const { state, gate } = full(true);
+  gate.reportDisk(false, true);
+  const isRaisedAt = (dataBytes: number): boolean => {
+    state.dataBytes = dataBytes;
+    gate.exceeded();
+    return state.isActive;
+  };
+  expect([isRaisedAt(1249), isRaisedAt(1250)]).toEqual([false, true]);
+});
+
 test("while compactions never pause, only uncompacted data raises the alarm", () => {
   const { state, gate, compacted } = full(true);
   const compactWhileWriting = (dataBytes: number): void => {

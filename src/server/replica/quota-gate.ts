@@ -2,6 +2,7 @@
 
 import type { Clock } from "../../base/contracts/clock.ts";
 import { Fifo } from "../../base/fifo.ts";
+import { shareOf } from "../../base/space.ts";
 import {
   QUOTA_EXCESS_MAX,
   QUOTA_WAIT_BYTES_MAX,
@@ -45,6 +46,7 @@ export class QuotaGate {
   #isMeasuring = false;
   /** Whether the disk was full while the member's current alarm has been active. It may have been before a restart. */
   #wasDiskFull = true;
+  #isDiskLow = false;
 
   constructor(dependencies: QuotaGateDependencies) {
     this.#dependencies = dependencies;
@@ -62,7 +64,8 @@ export class QuotaGate {
   }
 
   /** Raises the alarm for a full disk. Call it regularly. */
-  reportDisk(isFull: boolean): void {
+  reportDisk(isFull: boolean, isLow = false): void {
+    this.#isDiskLow = isLow;
     this.#wasDiskFull = isFull || this.#hasDiskAlarm;
     if (isFull) this.#dependencies.alarm.raise();
   }
@@ -142,6 +145,10 @@ export class QuotaGate {
 
   get #mayGetRoom(): boolean {
     const { quota, alarm, isCompacting } = this.#dependencies;
-    return quota.space !== undefined && isCompacting() && !alarm.isActive;
+    const { space } = quota;
+    if (space === undefined) return false;
+    // The alarm for a full disk would be too late: the rejected writes of other members' clients still enter the WAL.
+    if (this.#isDiskLow && shareOf(space) >= QUOTA_EXCESS_MAX) return false;
+    return isCompacting() && !alarm.isActive;
   }
 }
