@@ -60,6 +60,25 @@ test.each([
   expect(await codeAfter(rpcErrors.timeout, false, path, request)).toBe(otherwise);
 });
 
+test("the cleanup of a member that stops does not wait for a leader", async () => {
+  const proposed = Promise.withResolvers<UnaryCall>();
+  const txn: Method = { kind: "unary", handler: proposed.resolve };
+  const needs = {
+    calls: LocalCalls.of(new Map([[KVService.txn.path, txn]]), systemClock),
+    access: openAccess(),
+    isStopping: () => true,
+    mayHaveEtcdMembers: () => false,
+  };
+  const [path, handler] = forCaller(needs, KVService.txn, (_keys, request, cleanup) =>
+    cleanup.ask(KVService.txn, request),
+  );
+  const ended = codeOf(new Map([[path, { kind: "unary", handler }]]), path, Buffer.of());
+  const call = await proposed.promise;
+  expect(call.cannotWait).toBe(true);
+  call.respond(Buffer.of());
+  await ended;
+});
+
 test.each([true, false])(
   "whether a cleanup is prompt follows the members at its time: %s",
   async (hasEtcd) => {

@@ -48,7 +48,8 @@ function cleanupFor(needs: Coordination, peerAddress: string, username: string):
   const origin = { metadata: Metadata.of([]), peerAddress, certificateName: username };
   return {
     ask: (method, request) => {
-      const cannotWait = needs.mayHaveEtcdMembers();
+      // The client of a member that stops must be able to turn to another immediately.
+      const cannotWait = needs.isStopping() || needs.mayHaveEtcdMembers();
       // A member may return as etcd while the cleanup waits, which then withdraws it.
       const hasClientLeft = cannotWait ? undefined : needs.mayHaveEtcdMembers;
       const keys = new CallerKeys(needs.calls, { ...origin, cannotWait, hasClientLeft });
