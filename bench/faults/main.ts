@@ -30,12 +30,14 @@ const EARLY_APPLY = "--early-apply";
 /** With fewer, two clusters of etcdx saturate the CPUs, and the rows measure that. */
 const CPUS_PER_CLUSTER = 2;
 
-/** The harness would set two client threads. Unless others are given, the machine's default applies. */
+/** They replace the harness's two client threads, and the shipped redirects, which have their own rows. */
+const DEFAULTS = { "--client-threads": "-1", [REDIRECT]: "false" };
+
 function configured(command: ServerCommand): ServerCommand {
-  const isChosen = command.words.some((word) => word.startsWith("--client-threads"));
-  return shipped(
-    isEtcdx(command) && !isChosen ? withFlags(command, "--client-threads=-1") : command,
-  );
+  const flags = Object.entries(DEFAULTS)
+    .filter(([name]) => isEtcdx(command) && !command.words.some((word) => word.startsWith(name)))
+    .map((pair) => pair.join("="));
+  return shipped(withFlags(command, ...flags));
 }
 
 interface RowTrial extends Trial {

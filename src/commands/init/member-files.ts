@@ -68,9 +68,8 @@ auto-compaction-mode: periodic
 auto-compaction-retention: 1h
 # A member that has lost its data rejoins under a new ID. The first start waits for all members.
 rejoin: true
-# Recommended if Go clients, such as kube-apiserver, have several endpoints: a member that cannot
-# serve sends them to the others.
-# redirect-clients: true
+# A member that cannot serve sends Go clients, such as kube-apiserver, to their other endpoints.
+redirect-clients: true
 # A member serves what a quorum has stored, also while its own disk is slow or stalled.
 # early-apply: true
 # One member saves a backup each hour. Backups on the data volume are lost with it: upload them, or

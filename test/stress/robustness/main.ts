@@ -40,7 +40,7 @@ async function runAll(wanted: readonly string[]): Promise<readonly Run[]> {
 }
 
 console.log("building the server with failpoints, and the suite");
-buildSuite();
+buildSuite(values.shipped);
 if (values["build-only"]) process.exit(0);
 
 const all = await repeatUnreached(await runAll(values.except ? [] : positionals), (names) => {

@@ -67,7 +67,7 @@ function edit(name: string, found: RegExp | string, replacement: string): void {
 }
 
 /** Builds our server with failpoints, and the suite from Go's module together with our own tests. */
-export function buildSuite(): void {
+export function buildSuite(isShipped: boolean): void {
   execFileSync(process.execPath, ["scripts/build.ts", "--failpoints"], { cwd: root });
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(programs, { recursive: true });
@@ -91,7 +91,7 @@ export function buildSuite(): void {
   // With few requests a follower that is cut off gets all of them on other ways; a leader falls behind.
   edit("robustness/failpoint/network.go", "rand.Int()%len(clus.Procs)", "clus.WaitLeader(t)");
   // etcd always reports SERVING. A member that redirects its clients does so only when it has caught up.
-  if (process.env["ETCD_REDIRECT_CLIENTS"] === "true")
+  if (isShipped || process.env["ETCD_REDIRECT_CLIENTS"] === "true")
     edit("robustness/failpoint/failpoint.go", /:= cli\.Check\(.*$/m, `$&${AWAIT_HEALTH}`);
   // A search that takes longer does not end in five minutes either.
   edit("robustness/main_test.go", "5*time.Minute", "time.Minute");
