@@ -15,11 +15,8 @@ import { hasExpired, isLockKey } from "./restore-key.ts";
 
 export const LOCK = "a lock or election";
 
-/**
- * The leases that are looked up only for `staysDeleted`, since each takes a round trip.
- * Further ones count as expired if all of these have.
- */
-export const SAMPLED_LEASES_MAX = 16;
+/** The leases that are looked up only for `staysDeleted`, since each takes a round trip. */
+export const WARNING_LEASES_MAX = 32;
 
 type Action = "restore" | "delete" | "keep" | "skip";
 
@@ -30,6 +27,8 @@ export interface Step {
   readonly modRevision: number;
   /** Whether the key stays deleted, although `--deleted` would bring it back. */
   readonly staysDeleted: boolean;
+  /** If not, `staysDeleted` takes the lease for alive. */
+  readonly isLeaseKnown: boolean;
   action: Action;
   reason: string | undefined;
 }
@@ -40,19 +39,12 @@ export async function plan(query: HistoryQuery, history: PrefixHistory): Promise
   const unseen = new Map(history.keys);
   const steps: Step[] = [];
   const expired = new Map([[0n, false]]);
-  const sample: boolean[] = [];
-  const hasLeaseExpired = async (lease: bigint, isRestorable: boolean): Promise<boolean> => {
-    const known = expired.get(lease);
-    if (known !== undefined) return known;
-    if (!isRestorable && sample.length === SAMPLED_LEASES_MAX) return !sample.includes(false);
-    const isExpired = await hasExpired(client, lease, options());
-    expired.set(lease, isExpired);
-    if (!isRestorable) sample.push(isExpired);
-    return isExpired;
-  };
+  let lookupsLeft = WARNING_LEASES_MAX;
   const add = async (name: string, change: KeyChange, now?: KeyValue): Promise<void> => {
     const lease = (now === undefined ? change.first : change.before)?.lease ?? 0n;
-    const isExpired = await hasLeaseExpired(lease, change.before !== undefined);
+    if (!expired.has(lease) && (change.before !== undefined || lookupsLeft-- > 0))
+      expired.set(lease, await hasExpired(client, lease, options()));
+    const isExpired = expired.get(lease) === true;
     const dropsLease = isExpired && call.values.bool("drop-expired-leases");
     const before = change.before && dropsLease ? { ...change.before, lease: 0n } : change.before;
     const lacksLease = isExpired && !dropsLease;
@@ -64,7 +56,8 @@ export async function plan(query: HistoryQuery, history: PrefixHistory): Promise
     const lockLease = now === undefined ? lease : before === undefined ? now.lease : 0n;
     const isLock = isLockKey(bytesOf(name), lockLease) && !call.values.bool("include-locks");
     const staysDeleted = now === undefined && decision.action === "keep" && !lacksLease && !isLock;
-    const step = { name, before, modRevision: now?.modRevision ?? 0, staysDeleted, ...decision };
+    const facts = { name, before, staysDeleted, isLeaseKnown: expired.has(lease) };
+    const step = { ...facts, modRevision: now?.modRevision ?? 0, ...decision };
     if (isWrite(step) && isLock) steps.push({ ...step, action: "skip", reason: LOCK });
     else steps.push(step);
   };

@@ -174,8 +174,11 @@ function laterDeletes(
   { targetRevision }: PrefixHistory,
   steps: readonly Step[],
 ): string | undefined {
-  const count = steps.filter(({ staysDeleted }) => staysDeleted).length;
-  if (count === 0) return undefined;
+  const deleted = steps.filter(({ staysDeleted }) => staysDeleted);
+  if (deleted.length === 0) return undefined;
+  const remark = deleted.every(({ isLeaseKnown }) => isLeaseKnown)
+    ? ""
+    : ", perhaps by the expiry of their leases";
   // A flag that repeats a variable is an error.
   const given = (name: string): boolean =>
     values.changed(name) && !environment[variableOf("ETCDCTL_", name)];
@@ -192,7 +195,7 @@ function laterDeletes(
   ].map((flag) => shellWord(withoutCredentials(flag)));
   const words = [`--to ${targetRevision}`, ...flags, ...(prefix.startsWith("-") ? ["--"] : [])];
   return (
-    `this undo does not bring back ${keysText(count)} that later revisions have deleted. To bring back every ` +
+    `this undo does not bring back ${keysText(deleted.length)} that later revisions have deleted${remark}. To bring back every ` +
     `deleted key, run: etcdx ctl undo --deleted --prefix ${words.join(" ")} ${shellWord(prefix)}`
   );
 }

@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { SAMPLED_LEASES_MAX } from "../../../src/cli/keys/undo-plan.ts";
+import { WARNING_LEASES_MAX } from "../../../src/cli/keys/undo-plan.ts";
 import { utilProgram } from "../../../src/commands/util/index.ts";
 import {
   archiveSegmentName,
@@ -46,29 +46,26 @@ test("an undo that leaves keys deleted names a command that brings them back, an
   expect(await member.values("/a/")).toBe("/a/1=old /a/2=old /a/3=old /a/4=new /a/5=new /a/6=new");
 });
 
-test("the warning of later deletes looks up a limited number of leases, and ends after its advice", async () => {
+test("the warning of later deletes looks up a limited number of leases, and misses no key", async () => {
   const member = await archivedMember();
   const ctl = (line: string) => member.ctl(...line.split(" "));
-  const count = 2 * SAMPLED_LEASES_MAX;
-  const expiring = [];
-  for (let at = 0; at < count; at++) {
-    await member.etcd.put(`/a/alive${at}`, "", { lease: await member.etcd.lease(600) });
+  const leases = [];
+  for (let at = 0; at < WARNING_LEASES_MAX + 3; at++) {
     const lease = await member.etcd.lease(600);
-    await member.etcd.put(`/a/expired${at}`, "", { lease });
-    expiring.push(lease);
+    await member.etcd.put(`/a/key${at}`, "", { lease });
+    leases.push(lease);
   }
   const to = await member.etcd.put("/a/mistake", "");
   await ctl("del /a/mistake");
-  await ctl("del --prefix /a/alive");
+  for (const lease of leases.slice(0, WARNING_LEASES_MAX)) await lease.release();
+  await ctl("del --prefix /a/key");
   const undo = `undo --prefix /a/ --to ${to}`;
-  expect((await ctl(`${undo} --dry-run`)).stderr).toContain(`not bring back ${count} keys`);
+  expect((await ctl(`${undo} --dry-run`)).stderr).toMatch(/not bring back 3 keys .*, perhaps by/);
   const lookups = { grpc_method: "LeaseTimeToLive" };
   expect(await readMetric(member.clientUrl, "grpc_server_started_total", lookups)).toBe(
-    SAMPLED_LEASES_MAX,
+    WARNING_LEASES_MAX,
   );
-
-  for (const lease of expiring) await lease.release();
-  await ctl(`${undo} --deleted --yes`);
+  expect((await ctl(`${undo} --deleted --yes`)).stdout).toContain("4 restored");
   expect(await ctl(`${undo} --dry-run`)).toMatchObject({ code: 0, stderr: "" });
 });
 
