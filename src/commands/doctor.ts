@@ -23,7 +23,7 @@ export const doctor = command({
   isTopic: true,
   summary: "Says what is wrong with a cluster, and what to do",
   description:
-    "Says what is wrong with a cluster, and what to do. It never writes, and also works on etcd\n" +
+    "Says what is wrong with a cluster, and what to do. It changes no data, and also works on etcd\n" +
     "and without a quorum.\n\n" +
     "Exit codes: 0 no problem, 1 warning, 2 critical, 3 a check could not run.",
   examples: [

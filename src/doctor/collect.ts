@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Collects the facts of a running cluster. It polls the members twice, as `top` does, because
-// counters show rates only by their difference. In between it times linearizable reads. It never writes.
+// counters show rates only by their difference. In between it times linearizable reads. It changes no data.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { ClusterService } from "../api/gen/etcdserverpb.ts";

@@ -4,7 +4,14 @@ import { expect, test } from "vitest";
 import { diagnose } from "./diagnose.ts";
 import type { Facts, MetricFacts } from "./facts.ts";
 import { verdictOf } from "./migration.ts";
-import { type Change, factsWith, NOW_MS } from "./testing/sample-facts.ts";
+import {
+  type Change,
+  factsWith,
+  NOW_MS,
+  TIMEOUT,
+  UNREACHABLE,
+  withEndpoint,
+} from "./testing/sample-facts.ts";
 
 const HOUR_MS = 3_600_000;
 const AT_REST = { revision: 20_000, isIdle: true };
@@ -100,4 +107,18 @@ test("an unknown answer advises only what can change it", () => {
   expect(verdictOf(observed({ lastEqualRevision: undefined })).reason).toMatch(
     /upgrade the observer$/,
   );
+});
+
+test("a voter that hangs is an obstacle", () => {
+  const facts = withEndpoint("3", TIMEOUT, [ETCD, ETCD, UNREACHABLE]);
+  expect(diagnose(facts).findings.find(({ check }) => check === "migration")).toMatchObject({
+    summary: expect.stringContaining(SUMMARIES.No),
+    evidence: "every member must be up, without an alarm",
+  });
+});
+
+test("after a scan that compared nothing, the answer has its reason instead of advising a scan", () => {
+  const facts = factsWith([ETCD, ETCD, ETCD], { ...SCANNED, hashProblem: "the versions differ" });
+  const { evidence } = diagnose(facts).findings.find(({ check }) => check === "migration") ?? {};
+  expect(evidence).toMatch(/^no data was compared; the versions differ, and an observer/);
 });

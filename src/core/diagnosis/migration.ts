@@ -4,6 +4,7 @@
 
 import { bytesText, countText, spanText } from "../../base/quantity-text.ts";
 import { plannedDiskBytes } from "../../base/space.ts";
+import { hangs } from "./availability.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
 import { isEtcd, isUp, namesOf, PASSED, type Rule, skipped, unknown } from "./finding.ts";
 import { hashes } from "./storage.ts";
@@ -56,7 +57,8 @@ function obstacleIn(facts: Facts, members: readonly MemberFacts[]): string | und
     return "clients have written keys with API v2, which etcdx discards";
   if (facts.blockedTransfers?.length) return "the transfer of a Raft snapshot blocks a member";
   const hasAlarm = facts.alarms?.length || members.some(({ alarms }) => alarms.length > 0);
-  const runs = (member: MemberFacts): boolean => isUp(member) || member.state === "unreachable";
+  const runs = (member: MemberFacts): boolean =>
+    isUp(member) || (member.state === "unreachable" && !hangs(facts, member));
   const isUnwell = hasAlarm || !members.every(runs) || facts.leader === undefined;
   return isUnwell ? "every member must be up, without an alarm" : undefined;
 }
@@ -86,7 +88,10 @@ export function verdictOf(facts: Facts): Verdict {
   );
   const lacks = observers.map((observer) => lackOf(observer, facts));
   const isCompared = observers.length > 0 ? lacks.includes("") : hashes(facts) === PASSED;
-  const scan = members.length > 1 ? "--scan compares the members" : "there is only one member";
+  const scan =
+    members.length > 1
+      ? facts.hashProblem || "--scan compares the members"
+      : "there is only one member";
   const [reason = `no data was compared; ${scan}, and an observer compares etcd with etcdx`] =
     lacks;
   return isCompared ? { answer: "Yes", reason: "" } : { answer: "Unknown", reason };
