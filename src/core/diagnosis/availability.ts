@@ -112,7 +112,7 @@ const unmatchedOf = ({ members, endpoints = [] }: Facts): MemberFacts[] =>
   );
 
 /** Whether the leader has received data from other members between two readings, but none from this one. */
-function isSilent(facts: Facts, { id }: MemberFacts): boolean {
+export function isSilent(facts: Facts, { id }: MemberFacts): boolean {
   const senders = memberOf(facts, facts.leader)?.sample?.senders ?? [];
   return id !== facts.leader && senders.length > 0 && !senders.includes(id);
 }

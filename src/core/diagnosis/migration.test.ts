@@ -117,6 +117,15 @@ test("a voter that hangs is an obstacle", () => {
   });
 });
 
+test.each([
+  [["2", "3"], "Unknown"],
+  [["2"], "No"],
+] as const)("if only the leader responds, and hears %j, the answer is %s", (senders, answer) => {
+  const leader = { ...ETCD, sample: { senders: [...senders] } };
+  const { findings } = diagnose(factsWith([leader, UNREACHABLE, UNREACHABLE]));
+  expect(findings.find(({ check }) => check === "migration")?.summary).toContain(SUMMARIES[answer]);
+});
+
 test("after a scan that compared nothing, the answer has its reason instead of advising a scan", () => {
   const facts = factsWith([ETCD, ETCD, ETCD], { ...SCANNED, hashProblem: "the versions differ" });
   const { evidence } = diagnose(facts).findings.find(({ check }) => check === "migration") ?? {};
