@@ -129,4 +129,20 @@ describe.each(transports)("on $transport", ({ on }) => {
     }
     expect(seen).toEqual([9]);
   });
+
+  test("a watch canceled by a compaction is canceled at the server, which keeps its ID until then", async () => {
+    server.answer(WatchService.watch, created(0n));
+    const lasting = await session.watch({ key });
+    server.stream(WatchService.watch, created(1n), {
+      watchId: 1n,
+      canceled: true,
+      compactRevision: 9,
+    });
+    for await (const response of await session.watch({ key, startRevision: 1 }))
+      expect(response.compactRevision).toBe(9);
+    await session.requestProgress();
+    await next(lasting);
+    const requests = server.take().map(({ request }) => WatchService.watch.request.decode(request));
+    expect(requests.flatMap(({ cancelRequest }) => cancelRequest?.watchId ?? [])).toEqual([1n]);
+  });
 });

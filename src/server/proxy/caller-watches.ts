@@ -130,7 +130,9 @@ export class CallerWatches {
     feed.advance(response);
     const full = feed.deliver(response);
     this.sharedEvents += response.events.length * (feed.receivers.size - 1);
-    if (response.canceled) this.#forget(feed);
+    // A member keeps the ID of a compacted watch until its client cancels it too.
+    if (response.canceled && response.compactRevision > 0) this.#cancel(feed);
+    else if (response.canceled) this.#forget(feed);
     else this.#join(feed);
     return full;
   }

@@ -1,7 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { expect, test } from "vitest";
-import { type WatchResponse, WatchService } from "../../api/gen/etcdserverpb.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { FakeServer } from "../../../test/integration/golden/fake-server.ts";
+import {
+  WatchCreateRequest,
+  type WatchResponse,
+  WatchService,
+} from "../../api/gen/etcdserverpb.ts";
+import { Client } from "../../client/index.ts";
+import { callerWith } from "./caller.ts";
+import { CallerWatches } from "./caller-watches.ts";
+import type { ClusterLink } from "./cluster-link.ts";
 import { Feed, type Receiver, type WatchClient } from "./watch-feed.ts";
 
 const { request: requests, response: responses } = WatchService.watch;
@@ -59,4 +68,24 @@ test("a feed serves those who are as far as it is, but not amid a split answer",
   expect([early.next, early.canServe(late)]).toEqual([8, true]);
   early.advance(answer(20));
   expect([early.next, early.canServe(late)]).toEqual([21, false]);
+});
+
+test("a watch canceled by a compaction is canceled at the member, which keeps its ID until then", async () => {
+  const server = await FakeServer.start();
+  onTestFinished(() => server.stop());
+  const client = new Client({ endpoints: [server.endpoint] });
+  onTestFinished(() => client.close());
+  const link = { acquire: () => ({ client, release: () => {} }) } as unknown as ClusterLink;
+  const watches = new CallerWatches({ link, caller: callerWith({}), onIdle: () => {} });
+  const [lasting, compacted] = [receiverFrom(0), receiverFrom(0)];
+  onTestFinished(() => watches.remove(lasting.receiver));
+  server.answer(WatchService.watch, { watchId: 1n, created: true });
+  watches.add(lasting.receiver, WatchCreateRequest.create({}));
+  await expect.poll(() => lasting.seen).toHaveLength(1);
+  const end = { watchId: 2n, canceled: true, compactRevision: 9 };
+  server.stream(WatchService.watch, { watchId: 2n, created: true }, end);
+  watches.add(compacted.receiver, WatchCreateRequest.create({ startRevision: 1 }));
+  const canceled = () =>
+    server.recorded.flatMap(({ request }) => requests.decode(request).cancelRequest?.watchId ?? []);
+  await expect.poll(canceled).toEqual([2n]);
 });
