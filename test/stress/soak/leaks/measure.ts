@@ -11,7 +11,8 @@ import { takeSample } from "./sample.ts";
 import { Stage, type StageOptions } from "./stage.ts";
 
 const ROUNDS_MIN = 2;
-const WINDOWS_MAX = 3;
+/** The caches of pages can still be filling in the third window, and they are native memory. */
+const WINDOWS_MAX = { native: 4, other: 3 };
 const ROUND_MS_MAX = 600_000;
 
 export interface MeasureOptions extends StageOptions {
@@ -79,10 +80,12 @@ export async function measure(event: LeakEvent, options: MeasureOptions): Promis
       );
     }
     const hasExcess = records.some(({ windows }) => windows.at(-1)?.excess.size !== 0);
-    if (hasExcess && window < WINDOWS_MAX) continue;
+    if (hasExcess && window < WINDOWS_MAX.other) continue;
     const leaks = records.flatMap(({ subject, windows }) =>
       leaksOf(windows).map(([figure, perEvent]) => ({ subject: subject.name, figure, perEvent })),
     );
+    const isOnlyNative = leaks.length > 0 && leaks.every(({ figure }) => figure === "native");
+    if (isOnlyNative && window < WINDOWS_MAX.native) continue;
     await stage.purged();
     const growth = records
       .flatMap(({ windows }) => windows.slice(-1))
