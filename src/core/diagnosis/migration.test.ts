@@ -121,7 +121,8 @@ test.each([
   [["2", "3"], "Unknown"],
   [["2"], "No"],
 ] as const)("if only the leader responds, and hears %j, the answer is %s", (senders, answer) => {
-  const leader = { ...ETCD, sample: { senders: [...senders] } };
+  const sample = { ms: 1000, walSyncs: 0, walSyncMs: 0, grownBytes: 0, senders };
+  const leader = { ...ETCD, sample };
   const { findings } = diagnose(factsWith([leader, UNREACHABLE, UNREACHABLE]));
   expect(findings.find(({ check }) => check === "migration")?.summary).toContain(SUMMARIES[answer]);
 });

@@ -82,7 +82,7 @@ test("a watch canceled by a compaction is canceled at the member, which keeps it
   server.answer(WatchService.watch, { watchId: 1n, created: true });
   watches.add(lasting.receiver, WatchCreateRequest.create({}));
   await expect.poll(() => lasting.seen).toHaveLength(1);
-  const end = { watchId: 2n, canceled: true, compactRevision: 9 };
+  const end = { watchId: 2n, created: false, canceled: true, compactRevision: 9 };
   server.stream(WatchService.watch, { watchId: 2n, created: true }, end);
   watches.add(compacted.receiver, WatchCreateRequest.create({ startRevision: 1 }));
   const canceled = () =>
