@@ -154,8 +154,9 @@ export class SharedWatchStream implements WatchCarrier {
     } else {
       const watch = this.#created.get(watchId);
       if (response.canceled) this.#created.delete(watchId);
-      // A server keeps the ID of a compacted watch until its client cancels it too.
-      if (watch !== undefined && response.canceled && response.compactRevision > 0)
+      // A server keeps the ID of a compacted watch until its client cancels it too, or closes the stream.
+      const isCompacted = response.canceled && response.compactRevision > 0;
+      if (watch !== undefined && isCompacted && this.#members.size > 1)
         this.#call.write({ cancelRequest: { watchId } });
       watch?.push(response, bytes);
     }
