@@ -24,17 +24,21 @@ import {
 } from "../../../src/http2/frames.ts";
 
 const noPayload = Buffer.alloc(0);
-const POST_OVER_HTTP = Buffer.of(0x83, 0x86);
+export const POST_OVER_HTTP = Buffer.of(0x83, 0x86);
 
 /** The header block of a gRPC request. */
 export function requestHeaders(path: string, authority: string): Buffer {
-  return Buffer.concat([
-    POST_OVER_HTTP,
+  return Buffer.concat([POST_OVER_HTTP, ...requestFields(path, authority)]);
+}
+
+/** The literal fields that follow `POST_OVER_HTTP`. */
+export function requestFields(path: string, authority: string): Buffer[] {
+  return [
     encodeField(":path", path),
     encodeField(":authority", authority),
     encodeField("content-type", "application/grpc"),
     encodeField("te", "trailers"),
-  ]);
+  ];
 }
 
 /** Flow-control windows for the server's data; the connection's is refilled when half is used. */

@@ -11,30 +11,29 @@ import {
   FRAME_HEADERS,
 } from "../../../../src/http2/frames.ts";
 import { CALLERS_MAX } from "../../../../src/server/clients/records.ts";
-import { FrameConnection } from "../../../support/harness/frame-connection.ts";
+import {
+  FrameConnection,
+  POST_OVER_HTTP,
+  requestFields,
+} from "../../../support/harness/frame-connection.ts";
 import { grpcFrame } from "../../../support/harness/grpc-frame.ts";
 
 const CALLS_IN_FLIGHT = 64;
 const WINDOW_BYTES = 16 * 1024 * 1024;
 
-/** HPACK: `:method: POST` and `:scheme: http`, a field that enters the dynamic table, and that table's newest field. */
-const HPACK = { postOverHttp: [0x83, 0x86], toBeIndexed: 0x40, newest: 0x80 | 62 };
+/** HPACK: a field that enters the dynamic table, and that table's newest field. */
+const HPACK = { toBeIndexed: 0x40, newest: 0x80 | 62 };
 
 /**
  * The headers of the first call, and those of later calls, which refer to the first. Otherwise each caller would
  * have its own strings, whose size changes by 32 bytes whenever V8 flattens one: by 128 KiB in all.
  */
 function sharedHeaders(path: string, authority: string): { first: Buffer; later: Buffer } {
-  const fields = Object.entries({
-    ":path": path,
-    ":authority": authority,
-    "content-type": "application/grpc",
-    te: "trailers",
-  }).map(([name, value]) => encodeField(name, value).fill(HPACK.toBeIndexed, 0, 1));
+  const fields = requestFields(path, authority).map((it) => it.fill(HPACK.toBeIndexed, 0, 1));
   const indexes = fields.map((_, age) => HPACK.newest + age).reverse();
   return {
-    first: Buffer.concat([Buffer.from(HPACK.postOverHttp), ...fields]),
-    later: Buffer.from([...HPACK.postOverHttp, ...indexes]),
+    first: Buffer.concat([POST_OVER_HTTP, ...fields]),
+    later: Buffer.from([...POST_OVER_HTTP, ...indexes]),
   };
 }
 
