@@ -44,6 +44,13 @@ test.each([
   expect(checks.find(({ check }) => check === "compatibility")?.status).toBe(status);
 });
 
+test("doctor names an ambiguous role of a cluster without etcdx, but does not warn", () => {
+  const auth = { ...OPEN, ambiguousRoles: ["app"] };
+  const { findings } = diagnose(factsWith([CURRENT, CURRENT, CURRENT], { auth }));
+  const found = findings.filter(({ summary }) => summary.includes("role app"));
+  expect(found.map(({ severity }) => severity)).toEqual(["info"]);
+});
+
 test.each([
   ["3.5.36", ["NOSPACE", "CORRUPT"], "warning"],
   ["3.5.36", ["NOSPACE", "NOSPACE"], "ok"],

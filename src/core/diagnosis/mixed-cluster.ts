@@ -75,9 +75,9 @@ export const mixedCluster: Rule = ({ members, auth }) => {
   if (auth === undefined && !members.some(isEtcd)) return skipped("no member is known to run etcd");
   const known = auth ?? UNREAD;
   const releases = members.map(({ name, status }) => ({ name, version: status?.version }));
-  // The owner of a cluster without etcdx may plan no migration, and few clusters run the latest patch release.
+  // The owner of a cluster without etcdx may plan no migration, and a warning changes the exit code.
   const isMixed = members.some(({ metrics }) => metrics?.isEtcdx);
-  const severity = isMixed || known.ambiguousRoles.length > 0 ? "warning" : "info";
+  const severity = isMixed ? "warning" : "info";
   const findings = Array.from(differences(releases, known), ({ fix, ...found }): Outcome => {
     return {
       ...found,
