@@ -12,6 +12,7 @@ import {
   ClusterService,
   KVService,
   LeaseService,
+  MaintenanceService,
   WatchService,
 } from "../../../src/api/gen/etcdserverpb.ts";
 import { LockService } from "../../../src/api/gen/v3lockpb.ts";
@@ -102,6 +103,16 @@ test("health checks and the removal of another member wait for the WAL", async (
   await expect(remove(healthy)).rejects.toThrow("unhealthy cluster");
   await cluster.member(1).process?.logged("too few of the remaining voters can write");
   expect((await remove(stalled)).members).toHaveLength(2);
+});
+
+test("an alarm fails the health check of a stalled member, and can be disarmed there", async () => {
+  const { cluster, server, stall } = await earlyApplyCluster(1);
+  const raiseNoSpace = { action: 1, memberID: await cluster.id(1), alarm: 1 } as const;
+  await stall();
+  await cluster.ask(1, (client) => client.unary(MaintenanceService.alarm, raiseNoSpace));
+  const ctl = (...words: string[]) => runOwn(ctlProgram, [...words, `--endpoints=${server.url}`]);
+  expect((await ctl("endpoint", "health")).stderr).toContain("Active Alarm(s): NOSPACE");
+  expect((await ctl("alarm", "disarm")).stdout).toContain("alarm:NOSPACE");
 });
 
 test("one of five members is replaced through the stalled one, which then forgets that in a kill", async () => {

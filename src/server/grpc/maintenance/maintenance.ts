@@ -121,7 +121,9 @@ export class MaintenanceService {
         else refuse(call, rpcErrors.timeout);
       };
       // `endpoint health` ends with this call, and must not pass a member that the quorum cannot use.
-      whenStored().then(respond).catch(failing(call, logger));
+      // An alarm fails that check anyway, so `alarm disarm`, which lists the alarms first, need not wait.
+      if (alarms.length > 0) respond(true);
+      else whenStored().then(respond).catch(failing(call, logger));
     });
   };
 
