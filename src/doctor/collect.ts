@@ -12,6 +12,7 @@ import {
   type ClusterLoad,
   ClusterState,
   isObserver,
+  type Metrics,
   MetricsReader,
   Poll,
   readAuthFacts,
@@ -43,7 +44,8 @@ export async function collectFacts(
   try {
     await poll.round({ isPatient: true });
     const isSampled = state.problem === "" && state.members.length > 0;
-    const [reads, certificates] = await Promise.all([
+    const readIfSilent = () => metricsOfSilent(state, options, metricsEndpoints);
+    const [reads, certificates, silent] = await Promise.all([
       Promise.all(
         state.members.map(async ({ id, isLearner }) => {
           const client = isLearner || !isSampled ? undefined : poll.clientOf(id);
@@ -51,6 +53,7 @@ export async function collectFacts(
         }),
       ),
       readCertificates(state, options),
+      readIfSilent(),
       isSampled && delay(SAMPLE_MS),
       // Members count from the first request on.
       readClusterLoad(poll.members()),
@@ -63,7 +66,7 @@ export async function collectFacts(
     const readsOf = new Map(reads);
     const members = facts.members.map((member) => ({ ...member, reads: readsOf.get(member.id) }));
     const auth = await authFacts(members, poll);
-    const blockedTransfers = await readBlockedTransfers(facts, options, metricsEndpoints);
+    const blockedTransfers = blockedIn(facts, silent ?? (await readIfSilent()));
     return { ...facts, blockedTransfers, members, auth, certificates, load: loadFacts(load) };
   } finally {
     poll.close();
@@ -81,20 +84,25 @@ async function authFacts(members: readonly MemberFacts[], poll: Poll): Promise<F
 }
 
 /** An etcd whose defragmentation waits for a Raft snapshot serves no status and no login, but still its metrics. */
-async function readBlockedTransfers(
-  { endpoints = [], members }: Facts,
+async function metricsOfSilent(
+  { endpoints }: ClusterState,
   { tls }: ClientOptions,
   metricsEndpoints: readonly string[],
-): Promise<Facts["blockedTransfers"]> {
+): Promise<Metrics[] | undefined> {
   const silent = endpoints.flatMap(({ url, failure }) => (failure === "timeout" ? url : []));
   if (silent.length === 0) return undefined;
   const reader = new MetricsReader(tls);
   const all = await Promise.all([...silent, ...metricsEndpoints].map((url) => reader.read(url)));
   reader.close();
-  const byId = new Map(all.map((metrics) => [metrics?.memberId?.toString(16), metrics]));
+  return all.filter((metrics) => metrics !== undefined);
+}
+
+function blockedIn({ members }: Facts, all: Metrics[] | undefined): Facts["blockedTransfers"] {
+  if (all === undefined) return undefined;
+  const byId = new Map(all.map((metrics) => [metrics.memberId?.toString(16), metrics]));
   return [...byId].flatMap(([from, metrics]) => {
     const isUp = members.some(({ id, state }) => id === from && state === "up");
-    if (!from || isUp || !metrics?.isCopying || metrics.isEtcdx) return [];
+    if (!from || isUp || !metrics.isCopying || metrics.isEtcdx) return [];
     return (metrics.snapshotReceivers ?? []).map((to) => ({ from, to }));
   });
 }
