@@ -426,6 +426,24 @@ const ofDisks: readonly Incident[] = [
     setUp: () => frozen(2, "wal-dir"),
   },
   {
+    name: "a frozen WAL volume with early apply",
+    members: 3,
+    alerts: ["EtcdMemberStalled", "EtcdWalBacklog"],
+    finding: "n3 has a stalled disk",
+    shows: SHOWS.devices,
+    async setUp() {
+      const setup = await frozen(2, "wal-dir");
+      return {
+        ...setup,
+        args: ["--early-apply"],
+        async cause(monitored) {
+          await setup.cause(monitored);
+          await putBlocks(monitored, (10 * MIB) / BLOCK.length);
+        },
+      };
+    },
+  },
+  {
     name: "a frozen store volume during a scrub",
     members: 3,
     alerts: ["EtcdMemberStalled", "EtcdScrubOverdue"],
