@@ -13,7 +13,9 @@ import {
 } from "../../src/api/gen/etcdserverpb.ts";
 import { ElectionService } from "../../src/api/gen/v3electionpb.ts";
 import { LockService } from "../../src/api/gen/v3lockpb.ts";
+import { utilProgram } from "../../src/commands/util/index.ts";
 import { Etcd } from "../../src/library/client.ts";
+import { runOwn } from "../integration/golden/run-ctl.ts";
 import { TestCluster } from "../support/harness/cluster.ts";
 import { GrpcClient } from "../support/harness/grpc-client.ts";
 import {
@@ -125,6 +127,34 @@ test.each(OLDER)("$name: alarms, members and the cluster version", async (older)
     const version = async () => (await cluster.versions(at))["etcdcluster"];
     await expect.poll(version).toBe(`${/3\.\d/.exec(older.name)?.[0]}.0`);
   }
+});
+
+test.each(OLDER)("$name: a removal tests the disks with the member's attributes", async (older) => {
+  const { cluster, client } = await mixed(older);
+  const [ID, { members }] = [
+    await cluster.id(2),
+    await client.unary(ClusterService.memberList, {}),
+  ];
+  await cluster.sameHash();
+  const { raftIndex } = await client.unary(MaintenanceService.status, {});
+  await cluster.whenHealthy(() => client.unary(ClusterService.memberRemove, { ID }));
+  for (const at of [0, 1]) {
+    const list = await cluster.ask(at, (each) =>
+      each.unary(ClusterService.memberList, { linearizable: true }),
+    );
+    expect(list.members).toEqual(members.filter((member) => member.ID !== ID));
+  }
+  await cluster.kill(0);
+  const dump = [
+    "wal",
+    "dump",
+    `--data-dir=${cluster.member(0).dataDir}`,
+    `--from=${raftIndex + 1}`,
+  ];
+  const { stdout } = await runOwn(utilProgram, dump);
+  expect(stdout).toContain(cluster.endpoints[0]);
+  // etcd's robustness suite exits at such an entry.
+  expect(stdout).not.toContain("alarm");
 });
 
 test.each(OLDER)("$name: passwords, logins, and an expiry with authentication", async (older) => {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { Attributes } from "../../api/gen/membershippb.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { pause, settlesWithin, type Timers } from "../../base/contracts/timers.ts";
@@ -30,7 +31,7 @@ import {
 } from "./loop.ts";
 import { LostEntriesError } from "./lost-entries-error.ts";
 import { NoSpaceAlarm } from "./no-space-alarm.ts";
-import { publishAttributes } from "./publish.ts";
+import { proposeAttributes, publishAttributes } from "./publish.ts";
 import { QuotaGate } from "./quota-gate.ts";
 import { LOG_BYTES_MAX, type SnapshotDependencies, SnapshotWork } from "./snapshot-work.ts";
 import { StoreWriter } from "./store-writer.ts";
@@ -117,6 +118,7 @@ export class Member {
   /** Appends that became durable while the state is being replaced; undefined otherwise. */
   #held: AppendEffect[] | undefined;
   #replacing: Promise<void> | undefined;
+  #published: Attributes | undefined;
   #isStopped = false;
   #isFailed = false;
 
@@ -357,7 +359,9 @@ export class Member {
     const lost = (): Promise<void> =>
       Promise.race([this.#restoration.promise, this.loop.reelection]);
     const rest = (): Promise<void> => pause(timers, PUBLISH_PAUSE_MS);
-    if (!(await publishAttributes(this.loop, name, clientUrls, failed, lost, rest))) return;
+    const attributes = { name, clientUrls: [...clientUrls] };
+    if (!(await publishAttributes(this.loop, attributes, failed, lost, rest))) return;
+    this.#published = attributes;
     // The caller removes the marker of a rejoin, which must stay until the WAL has caught up.
     const { appliedIndex } = this.loop.status();
     while (!(await this.whenStored(PUBLISH_PAUSE_MS, appliedIndex))) if (this.#isStopped) return;
@@ -366,6 +370,14 @@ export class Member {
       "local-member-attributes": `{Name:${name} ClientURLs:[${clientUrls.join(" ")}]}`,
       "cluster-id": state.identity.clusterId.toString(16),
     });
+  }
+
+  /**
+   * Repeats the entry of `join`, which changes nothing, and which every reader of a WAL knows.
+   * Does nothing before `join`, since members of etcd 3.4 cannot apply that entry.
+   */
+  async publishAgain(): Promise<void> {
+    if (this.#published !== undefined) await proposeAttributes(this.loop, this.#published);
   }
 
   /**

@@ -30,7 +30,9 @@ test("a member that is refused at once lets the process go on before it tries ag
   const replica = refusing(["tooManyRequests", "timeout"]);
   const failed = (reason: Refusal): void => void steps.push(reason);
   const lost = (): Promise<void> => new Promise(() => {});
-  expect(await publishAttributes(replica, "n", [], failed, lost, pause)).toBe(true);
+  expect(await publishAttributes(replica, { name: "n", clientUrls: [] }, failed, lost, pause)).toBe(
+    true,
+  );
   expect(steps).toEqual(["tooManyRequests", "pause", "timeout", "pause"]);
 });
 
@@ -46,6 +48,8 @@ test("a proposal that may be lost is repeated without a failure or a pause", asy
   const losses = [Promise.resolve()];
   const lost = (): Promise<void> => losses.shift() ?? new Promise(() => {});
   const never = (): never => expect.unreachable();
-  expect(await publishAttributes(unanswered, "n", [], never, lost, never)).toBe(true);
+  expect(
+    await publishAttributes(unanswered, { name: "n", clientUrls: [] }, never, lost, never),
+  ).toBe(true);
   expect(waiters).toHaveLength(2);
 });

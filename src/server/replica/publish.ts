@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { ClusterMemberAttrSetRequest } from "../../api/gen/membershippb.ts";
+import { type Attributes, ClusterMemberAttrSetRequest } from "../../api/gen/membershippb.ts";
 import type { RequestKind } from "../../core/apply/index.ts";
 import type { Refusal, ReplicaHandle } from "./replica-handle.ts";
 
@@ -20,6 +20,12 @@ export function proposeOwn(
   });
 }
 
+/** Proposes this member's name and client URLs once. */
+export function proposeAttributes(replica: ReplicaHandle, memberAttributes: Attributes) {
+  const request = { memberID: replica.memberId, memberAttributes };
+  return proposeOwn(replica, "clusterMemberAttrSet", ClusterMemberAttrSetRequest.encode(request));
+}
+
 /**
  * Publishes this member's name and client URLs, with retries until that is applied; false if the
  * member stops first. `failed` is called for each failure. A proposal gets no response if it is lost with
@@ -30,18 +36,13 @@ export function proposeOwn(
  */
 export async function publishAttributes(
   replica: ReplicaHandle,
-  name: string,
-  clientUrls: readonly string[],
+  attributes: Attributes,
   failed: (reason: Refusal) => void,
   lost: () => Promise<void>,
   pause: () => Promise<void>,
 ): Promise<boolean> {
-  const message = ClusterMemberAttrSetRequest.encode({
-    memberID: replica.memberId,
-    memberAttributes: { name, clientUrls: [...clientUrls] },
-  });
   for (;;) {
-    const published = proposeOwn(replica, "clusterMemberAttrSet", message);
+    const published = proposeAttributes(replica, attributes);
     const refusal = await Promise.race([published, lost().then(() => "lost" as const)]);
     if (refusal === "lost") continue;
     if (refusal === undefined) return true;
