@@ -17,8 +17,12 @@ import {
   receiveMessageOnPort,
   threadId,
   threadName,
+  type Worker,
 } from "node:worker_threads";
 import { withoutWarnings } from "../../../../src/base/without-warnings.ts";
+import { CHUNK_BYTES } from "../../../../src/core/backend/buffer/operation-log.ts";
+import { SPARE_MEMORIES_MAX } from "../../../../src/core/backend/buffer/packed-operations.ts";
+import type { WriterAnswer } from "../../../../src/core/backend/lmdb/lmdb-writer.ts";
 import { foreignFunctions } from "../../../../src/platform/c-library.ts";
 
 export interface PreloadSettings {
@@ -51,6 +55,7 @@ interface Message {
 declare const SETTINGS: PreloadSettings;
 
 const EXPORT_THREAD = "store export";
+const WRITER_THREAD = "backend writer";
 const POLL_MS = 50;
 const channel = new BroadcastChannel("leak test").unref();
 let sample = 0;
@@ -112,6 +117,12 @@ function serveMainThread(): void {
   }) as typeof wait;
 }
 
+/** The store's bounded pool of write buffers would otherwise grow by 1 MiB whenever a commit first needs one more. */
+function fillBufferPool(writer: Worker): void {
+  const memories = Array.from({ length: SPARE_MEMORIES_MAX }, () => new ArrayBuffer(CHUNK_BYTES));
+  writer.emit("message", { kind: "spare", memories } satisfies WriterAnswer);
+}
+
 function serveTest(): void {
   const mallocBytes = openMallocBytes();
   const threads = new Map<number, Message | undefined>();
@@ -119,6 +130,7 @@ function serveTest(): void {
   const exporting = new Set<number>();
   process.on("worker", (worker) => {
     const id = worker.threadId;
+    if (worker.threadName === WRITER_THREAD) fillBufferPool(worker);
     if (worker.threadName === EXPORT_THREAD) exporting.add(id);
     else threads.set(id, undefined);
     worker.once("exit", () => threads.delete(id) || exporting.delete(id));
