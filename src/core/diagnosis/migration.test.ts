@@ -117,14 +117,8 @@ test("a voter that hangs is an obstacle", () => {
   });
 });
 
-test.each([
-  [["2", "3"], "Unknown"],
-  [["2"], "No"],
-] as const)("if only the leader responds, and hears %j, the answer is %s", (senders, answer) => {
-  const sample = { ms: 1000, walSyncs: 0, walSyncMs: 0, grownBytes: 0, senders };
-  const leader = { ...ETCD, sample };
-  const { findings } = diagnose(factsWith([leader, UNREACHABLE, UNREACHABLE]));
-  expect(findings.find(({ check }) => check === "migration")?.summary).toContain(SUMMARIES[answer]);
+test("a voter that cannot be reached is an obstacle, also without a sign that it hangs", () => {
+  expect(verdictOf(factsWith([ETCD, ETCD, UNREACHABLE], SCANNED)).answer).toBe("No");
 });
 
 test("after a scan that compared nothing, the answer has its reason instead of advising a scan", () => {

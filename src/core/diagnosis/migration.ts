@@ -4,7 +4,6 @@
 
 import { bytesText, countText, spanText } from "../../base/quantity-text.ts";
 import { plannedDiskBytes } from "../../base/space.ts";
-import { hangs, isSilent } from "./availability.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
 import { isEtcd, isUp, namesOf, PASSED, type Rule, skipped, unknown } from "./finding.ts";
 import { hashes } from "./storage.ts";
@@ -57,10 +56,8 @@ function obstacleIn(facts: Facts, members: readonly MemberFacts[]): string | und
     return "clients have written keys with API v2, which etcdx discards";
   if (facts.blockedTransfers?.length) return "the transfer of a Raft snapshot blocks a member";
   const hasAlarm = facts.alarms?.length || members.some(({ alarms }) => alarms.length > 0);
-  const runs = (member: MemberFacts): boolean =>
-    isUp(member) ||
-    (member.state === "unreachable" && !hangs(facts, member) && !isSilent(facts, member));
-  const isUnwell = hasAlarm || !members.every(runs) || facts.leader === undefined;
+  // A voter that cannot be reached may hang, and etcd still counts it as connected.
+  const isUnwell = hasAlarm || !members.every(isUp) || facts.leader === undefined;
   return isUnwell ? "every member must be up, without an alarm" : undefined;
 }
 
