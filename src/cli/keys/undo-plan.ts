@@ -39,7 +39,8 @@ export async function plan(query: HistoryQuery, history: PrefixHistory): Promise
   const unseen = new Map(history.keys);
   const steps: Step[] = [];
   const expired = new Map([[0n, false]]);
-  let lookupsLeft = WARNING_LEASES_MAX;
+  // With `--until`, no warning needs `staysDeleted`.
+  let lookupsLeft = query.untilRevision === 0 ? WARNING_LEASES_MAX : 0;
   const add = async (name: string, change: KeyChange, now?: KeyValue): Promise<void> => {
     const lease = (now === undefined ? change.first : change.before)?.lease ?? 0n;
     if (!expired.has(lease) && (change.before !== undefined || lookupsLeft-- > 0))
