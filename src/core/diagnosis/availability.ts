@@ -112,7 +112,7 @@ const unmatchedOf = ({ members, endpoints = [] }: Facts): MemberFacts[] =>
   );
 
 /** Whether the leader has received data from other members between two readings, but none from this one. */
-function isSilent(facts: Facts, { id }: MemberFacts): boolean {
+export function isSilent(facts: Facts, { id }: MemberFacts): boolean {
   const senders = memberOf(facts, facts.leader)?.sample?.senders ?? [];
   return id !== facts.leader && senders.length > 0 && !senders.includes(id);
 }
@@ -134,7 +134,7 @@ const timeoutsOf = (facts: Facts, member: MemberFacts): EndpointFacts[] =>
  * etcd counts a peer that hangs as connected. A firewall causes timeouts too, so they count only where
  * a response is expected: the endpoint was given, most voters respond at their own URLs, or none leads.
  */
-function hangs(facts: Facts, member: MemberFacts): boolean {
+export function hangs(facts: Facts, member: MemberFacts): boolean {
   // A bundle of 0.4.0 has no endpoints, and records a timeout only as this text.
   if (facts.endpoints === undefined) return isUnreachable(member) && member.problem === "timed out";
   const direct = facts.members.filter(({ id }) =>

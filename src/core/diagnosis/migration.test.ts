@@ -117,8 +117,21 @@ test("a voter that hangs is an obstacle", () => {
   });
 });
 
-test("a voter that cannot be reached is an obstacle, also without a sign that it hangs", () => {
-  expect(verdictOf(factsWith([ETCD, ETCD, UNREACHABLE], SCANNED)).answer).toBe("No");
+test.each([
+  [["2", "3"], "Unknown"],
+  [["2"], "No"],
+] as const)("if only the leader responds, and hears %j, the answer is %s", (senders, answer) => {
+  const sample = { ms: 1000, walSyncs: 0, walSyncMs: 0, grownBytes: 0, senders };
+  const leader = { ...ETCD, sample };
+  const { findings } = diagnose(factsWith([leader, UNREACHABLE, UNREACHABLE]));
+  expect(findings.find(({ check }) => check === "migration")?.summary).toContain(SUMMARIES[answer]);
+});
+
+test("an equal comparison gives no yes while a voter cannot be reached", () => {
+  expect(verdictOf(factsWith([ETCD, ETCD, UNREACHABLE], SCANNED))).toEqual({
+    answer: "Unknown",
+    reason: expect.stringMatching(/^could not reach \w+; run doctor where it reaches every voter$/),
+  });
 });
 
 test("after a scan that compared nothing, the answer has its reason instead of advising a scan", () => {

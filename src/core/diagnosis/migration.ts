@@ -4,6 +4,7 @@
 
 import { bytesText, countText, spanText } from "../../base/quantity-text.ts";
 import { plannedDiskBytes } from "../../base/space.ts";
+import { hangs, isSilent } from "./availability.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
 import { isEtcd, isUp, namesOf, PASSED, type Rule, skipped, unknown } from "./finding.ts";
 import { hashes } from "./storage.ts";
@@ -56,8 +57,10 @@ function obstacleIn(facts: Facts, members: readonly MemberFacts[]): string | und
     return "clients have written keys with API v2, which etcdx discards";
   if (facts.blockedTransfers?.length) return "the transfer of a Raft snapshot blocks a member";
   const hasAlarm = facts.alarms?.length || members.some(({ alarms }) => alarms.length > 0);
-  // A voter that cannot be reached may hang, and etcd still counts it as connected.
-  const isUnwell = hasAlarm || !members.every(isUp) || facts.leader === undefined;
+  const mayRun = (member: MemberFacts): boolean =>
+    isUp(member) ||
+    (member.state === "unreachable" && !hangs(facts, member) && !isSilent(facts, member));
+  const isUnwell = hasAlarm || !members.every(mayRun) || facts.leader === undefined;
   return isUnwell ? "every member must be up, without an alarm" : undefined;
 }
 
@@ -81,6 +84,12 @@ export function verdictOf(facts: Facts): Verdict {
   const members = facts.members.filter(({ isObserver }) => !isObserver);
   const [obstacle = obstacleIn(facts, members)] = differencesIn(facts);
   if (obstacle !== undefined) return { answer: "No", reason: obstacle };
+  // A voter that hangs can look like one behind a firewall, since etcd counts it as connected.
+  const unreached = members.filter((member) => !isUp(member));
+  if (unreached.length > 0) {
+    const reason = `could not reach ${namesOf(unreached)}; run doctor where it reaches every voter`;
+    return { answer: "Unknown", reason };
+  }
   const observers = facts.members.filter(
     ({ isObserver, metrics }) => isObserver || metrics?.observer,
   );
@@ -129,5 +138,5 @@ export const migration: Rule = (facts) => {
     command: "etcdx server --check-config --config-file FILE",
     page: "migration.md#the-preflight",
   } as const;
-  return answer === "Unknown" ? [finding, skipped("no recent data was compared")] : finding;
+  return answer === "Unknown" ? [finding, skipped(reason)] : finding;
 };
