@@ -134,7 +134,7 @@ const timeoutsOf = (facts: Facts, member: MemberFacts): EndpointFacts[] =>
  * etcd counts a peer that hangs as connected. A firewall causes timeouts too, so they count only where
  * a response is expected: the endpoint was given, most voters respond at their own URLs, or none leads.
  */
-export function hangs(facts: Facts, member: MemberFacts): boolean {
+function hangs(facts: Facts, member: MemberFacts): boolean {
   // A bundle of 0.4.0 has no endpoints, and records a timeout only as this text.
   if (facts.endpoints === undefined) return isUnreachable(member) && member.problem === "timed out";
   const direct = facts.members.filter(({ id }) =>

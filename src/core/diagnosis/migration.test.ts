@@ -109,11 +109,11 @@ test("an unknown answer advises only what can change it", () => {
   );
 });
 
-test("a voter that hangs is an obstacle", () => {
+test("a timeout alone does not show that a voter hangs", () => {
   const facts = withEndpoint("3", TIMEOUT, [ETCD, ETCD, UNREACHABLE]);
   expect(diagnose(facts).findings.find(({ check }) => check === "migration")).toMatchObject({
-    summary: expect.stringContaining(SUMMARIES.No),
-    evidence: "every member must be up, without an alarm",
+    summary: expect.stringContaining(SUMMARIES.Unknown),
+    evidence: expect.stringContaining("could not reach"),
   });
 });
 

@@ -4,7 +4,7 @@
 
 import { bytesText, countText, spanText } from "../../base/quantity-text.ts";
 import { plannedDiskBytes } from "../../base/space.ts";
-import { hangs, isSilent } from "./availability.ts";
+import { isSilent } from "./availability.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
 import { isEtcd, isUp, namesOf, PASSED, type Rule, skipped, unknown } from "./finding.ts";
 import { hashes } from "./storage.ts";
@@ -58,8 +58,7 @@ function obstacleIn(facts: Facts, members: readonly MemberFacts[]): string | und
   if (facts.blockedTransfers?.length) return "the transfer of a Raft snapshot blocks a member";
   const hasAlarm = facts.alarms?.length || members.some(({ alarms }) => alarms.length > 0);
   const mayRun = (member: MemberFacts): boolean =>
-    isUp(member) ||
-    (member.state === "unreachable" && !hangs(facts, member) && !isSilent(facts, member));
+    isUp(member) || (member.state === "unreachable" && !isSilent(facts, member));
   const isUnwell = hasAlarm || !members.every(mayRun) || facts.leader === undefined;
   return isUnwell ? "every member must be up, without an alarm" : undefined;
 }
