@@ -2,7 +2,7 @@
 
 import type { PutRequest, RequestOp, TxnRequest } from "../../api/gen/etcdserverpb.ts";
 import type { Request } from "./request.ts";
-import { operationsIn } from "./txn-contents.ts";
+import { isNested, operationsIn } from "./txn-contents.ts";
 
 /** Estimated overhead of a put besides its key and value. */
 const PUT_OVERHEAD_BYTES = 256;
@@ -41,16 +41,26 @@ function putCost({ key, value }: PutRequest): number {
 }
 
 function txnCost(txn: TxnRequest): number {
-  let nested: Map<TxnRequest, number> | undefined;
-  const add = (sum: number, { requestPut, requestTxn }: RequestOp): number =>
-    sum + (requestPut ? putCost(requestPut) : ((requestTxn && nested?.get(requestTxn)) ?? 0));
-  const costOf = ({ success, failure }: TxnRequest): number =>
-    Math.max(success.reduce(add, 0), failure.reduce(add, 0));
+  if (!isNested(txn)) return largerBranchCost(txn);
+  const nested = new Map<TxnRequest, number>();
   // In reverse order, a transaction follows all that it contains.
   for (const { requestTxn } of operationsIn(txn).toReversed()) {
-    if (requestTxn === undefined) continue;
-    nested ??= new Map();
-    nested.set(requestTxn, costOf(requestTxn));
+    if (requestTxn !== undefined) nested.set(requestTxn, largerBranchCost(requestTxn, nested));
   }
-  return costOf(txn);
+  return largerBranchCost(txn, nested);
+}
+
+type NestedCosts = ReadonlyMap<TxnRequest, number>;
+
+function largerBranchCost({ success, failure }: TxnRequest, nested?: NestedCosts): number {
+  return Math.max(branchCost(success, nested), branchCost(failure, nested));
+}
+
+function branchCost(operations: readonly RequestOp[], nested: NestedCosts | undefined): number {
+  let cost = 0;
+  for (const { requestPut, requestTxn } of operations) {
+    if (requestPut !== undefined) cost += putCost(requestPut);
+    else if (requestTxn !== undefined) cost += nested?.get(requestTxn) ?? 0;
+  }
+  return cost;
 }

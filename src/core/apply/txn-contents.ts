@@ -6,12 +6,19 @@ import type { PutRequest, RequestOp, TxnRequest } from "../../api/gen/etcdserver
 
 type Branches = (txn: TxnRequest) => readonly RequestOp[];
 
-const bothBranches: Branches = ({ success, failure }) => success.concat(failure);
+const bothBranches: Branches = ({ success, failure }) => [...success, ...failure];
+
+const isTxn = ({ requestTxn }: RequestOp): boolean => requestTxn !== undefined;
+
+/** Whether either branch contains a transaction. */
+export function isNested({ success, failure }: TxnRequest): boolean {
+  return success.some(isTxn) || failure.some(isTxn);
+}
 
 /** The operations at any depth, in their order. A nested transaction precedes its own operations. */
 export function operationsIn(txn: TxnRequest, branches = bothBranches): readonly RequestOp[] {
   const outermost = branches(txn);
-  if (outermost.every(({ requestTxn }) => requestTxn === undefined)) return outermost;
+  if (!outermost.some(isTxn)) return outermost;
   const found: RequestOp[] = [];
   const pending = outermost.toReversed();
   for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
