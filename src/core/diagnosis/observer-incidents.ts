@@ -31,7 +31,7 @@ export function blockedJoins(facts: Facts): Finding[] {
 }
 
 /** etcd keeps a read transaction open until a Raft snapshot is sent, and a defragmentation waits for it. */
-export function hungTransfers({ members, blockedTransfers = [] }: Facts): Finding[] {
+export function hungTransfers({ leader, members, blockedTransfers = [] }: Facts): Finding[] {
   const memberOf = (id: string) => members.find((member) => member.id === id);
   const finding = (from: string, to: string, isBlocked: boolean): Finding => {
     const [sender, receiver] = [memberOf(from)?.name ?? `member ${from}`, memberOf(to)];
@@ -51,11 +51,13 @@ export function hungTransfers({ members, blockedTransfers = [] }: Facts): Findin
       page: "observer.md#a-hung-transfer-blocks-the-leader",
     };
   };
+  // A learner responds only to the leader, and the sender may be a former leader.
+  const heard = members.find(({ id }) => id === leader)?.sample?.senders;
   const waiting = members
     .filter((member) => isUp(member) && isEtcd(member))
-    .flatMap(({ id, metrics, sample }) =>
+    .flatMap(({ id, metrics }) =>
       (metrics?.snapshotReceivers ?? [])
-        .filter((to) => memberOf(to)?.isObserver && sample?.senders?.includes(to) === false)
+        .filter((to) => memberOf(to)?.isObserver && heard?.includes(to) === false)
         .map((to) => finding(id, to, false)),
     );
   return [...blockedTransfers.map(({ from, to }) => finding(from, to, true)), ...waiting];
