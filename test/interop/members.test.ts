@@ -154,6 +154,8 @@ test("a member that lives and one that is dead are replaced by others", {
   await replace(cluster, 0, genuine);
   await writeSome(cluster, load, 300);
   await cluster.kill(0);
+  // If that was the leader, the election takes longer than the command's timeout.
+  await cluster.leader();
   await replace(cluster, 0, ours);
   await writeSome(cluster, load, 300);
   await checkLoad(cluster, await load.stop());

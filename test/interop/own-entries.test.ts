@@ -96,10 +96,11 @@ test.each(OLDER)("$name: alarms, members and the cluster version", async (older)
   const { cluster, client, agreed } = await mixed(older, "--quota-backend-bytes=2000000");
   const alarms = () =>
     agreed(async (each) => (await each.unary(MaintenanceService.alarm, {})).alarms.length);
+  // Small values fill the store to above 90 % of the quota. Below that, the member would disarm the alarm.
   const put = () =>
-    client.unary(KVService.put, { key: bytes("a/"), value: new Uint8Array(500_000) });
+    client.unary(KVService.put, { key: bytes("a/"), value: new Uint8Array(50_000) });
   await expect(async () => {
-    for (let puts = 0; puts < 10; puts++) await put();
+    for (let puts = 0; puts < 100; puts++) await put();
   }).rejects.toThrow("database space exceeded");
   await expect.poll(alarms).toBe(1);
   const { header } = await client.unary(KVService.deleteRange, PREFIX);
