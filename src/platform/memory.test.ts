@@ -7,9 +7,9 @@ import { orLeftOut } from "../../test/support/harness/left-out.ts";
 import { cgroupLimitBytes } from "./memory.ts";
 
 /** In a process of its own: flags apply to all of its threads, and V8 reports unknown ones on stderr. */
-async function run(program: string): Promise<unknown> {
+async function run(program: string, v8Flags: readonly string[] = []): Promise<unknown> {
   const memory = `import * as memory from ${JSON.stringify(new URL("./memory.ts", import.meta.url))};`;
-  const flags = ["--no-warnings", "--eval", memory + program];
+  const flags = [...v8Flags, "--no-warnings", "--eval", memory + program];
   const { stdout, stderr } = await promisify(execFile)(process.execPath, flags);
   expect(stderr).toBe("");
   return JSON.parse(stdout);
@@ -32,8 +32,7 @@ test("V8 knows the flags that limit and collect heaps", async () => {
 });
 
 test("optimized code outlasts collections during which its class has no object", async () => {
-  const staysOptimized = (setup: string) =>
-    run(`
+  const program = (setup: string) => `
     import { measureMemory } from "node:vm";
     ${setup}
     memory.setV8Flag("--allow-natives-syntax");
@@ -46,7 +45,9 @@ test("optimized code outlasts collections during which its class has no object",
     }
     for (let count = 0; count < 10; count++) await measureMemory({ execution: "eager" });
     console.log(v8("ActiveTierIsTurbofan")(idOf));
-  `);
+  `;
+  // With marking on other threads, the outcome depends on their timing.
+  const staysOptimized = (setup: string) => run(program(setup), ["--no-concurrent-marking"]);
   expect(await staysOptimized("memory.keepOptimizedCode();")).toBe(true);
   expect(await staysOptimized("")).toBe(false);
 });

@@ -16,7 +16,7 @@ import {
   refused,
 } from "../subjects/refusal.ts";
 import { bytes, everything, putRequest, rangeRequest } from "../subjects/requests.ts";
-import { describeLongCases } from "../subjects/subject.ts";
+import { describeLongCases, subjectCommand } from "../subjects/subject.ts";
 import { describeEvent } from "../subjects/watch-stream.ts";
 
 const positions = [0, 1, 2] as const;
@@ -133,10 +133,12 @@ describeLongCases("members that fail", () => {
     return new Set(await Promise.all(outcomes).finally(() => processAt(leader).resume()));
   };
 
-  test("S-393 a write that was lost with its leader is told so", async () => {
+  test("S-393 a write that was lost with its leader is repeated or told so", async () => {
     const lost = "etcdserver: request timed out, possibly due to previous leader failure";
-    // After an election of several rounds, etcd takes these writes for older than the failure.
     let seen = await seenInFailover();
+    // etcdx repeats such writes (docs/compatibility.md).
+    if (subjectCommand().name === "etcdx") return expect([...seen]).toEqual(["written"]);
+    // After an election of several rounds, etcd takes these writes for older than the failure.
     for (let again = 3; again > 0 && !seen.has(lost); again--) seen = await seenInFailover();
     expect([...seen]).toContain(lost);
   });
