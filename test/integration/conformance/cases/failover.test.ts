@@ -31,7 +31,11 @@ describeLongCases("members that fail", () => {
     hasDefaultTimeouts: true,
     isGated: true,
     args: ["--snapshot-count=100", "--snapshot-catchup-entries=10"],
-    argsOf: (at) => (at === LIMITED ? [`--quota-backend-bytes=${SMALL_QUOTA_BYTES}`] : []),
+    argsOf: (at) => [
+      ...(at === LIMITED ? [`--quota-backend-bytes=${SMALL_QUOTA_BYTES}`] : []),
+      // By default, etcdx repeats a write that was lost with its leader; in etcd it times out.
+      ...(subjectCommand().name === "etcdx" ? ["--repeat-lost-writes=false"] : []),
+    ],
   });
 
   beforeEach(async () => {
@@ -133,12 +137,10 @@ describeLongCases("members that fail", () => {
     return new Set(await Promise.all(outcomes).finally(() => processAt(leader).resume()));
   };
 
-  test("S-393 a write that was lost with its leader is repeated or told so", async () => {
+  test("S-393 a write that was lost with its leader is told so", async () => {
     const lost = "etcdserver: request timed out, possibly due to previous leader failure";
-    let seen = await seenInFailover();
-    // etcdx repeats such writes (docs/compatibility.md).
-    if (subjectCommand().name === "etcdx") return expect([...seen]).toEqual(["written"]);
     // After an election of several rounds, etcd takes these writes for older than the failure.
+    let seen = await seenInFailover();
     for (let again = 3; again > 0 && !seen.has(lost); again--) seen = await seenInFailover();
     expect([...seen]).toContain(lost);
   });
