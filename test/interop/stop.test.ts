@@ -229,8 +229,8 @@ const proxied = withQuorum.filter(
 );
 
 describe.each(servers.filter((each) => each !== undefined))("$name", (command) => {
-  const direct = (cluster: TestCluster, calls: readonly Call[]) => {
-    const target = { endpoint: cluster.endpoints[0] ?? "", hasJson: true };
+  const direct = (cluster: TestCluster, calls: readonly Call[], hasJson = true) => {
+    const target = { endpoint: cluster.endpoints[0] ?? "", hasJson };
     return wrongEndings(cluster, calls, target, () => cluster.kill(0, "SIGTERM"));
   };
 
@@ -249,10 +249,12 @@ describe.each(servers.filter((each) => each !== undefined))("$name", (command) =
     const cluster = await startCluster(command);
     await cluster.member(1).process?.pause();
     // etcd waits until these calls time out, and its locks and elections then lose the code.
+    // Its JSON gateway may close first, and then reports the calls as canceled.
+    const isOurs = command.name.startsWith("etcdx");
     const isLeftOut = ({ method }: Call): boolean =>
-      !command.name.startsWith("etcdx") && !method.path.startsWith("/etcdserverpb.");
+      !isOurs && !method.path.startsWith("/etcdserverpb.");
     const calls = CALLS.filter((each) => each.kind === "quorum" && !isLeftOut(each));
-    expect(await direct(cluster, calls)).toEqual([]);
+    expect(await direct(cluster, calls, isOurs)).toEqual([]);
   });
 
   // A proxy has none of the shipped flags.
