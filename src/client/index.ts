@@ -33,6 +33,7 @@ export {
   WatchRefusedError,
 } from "./errors.ts";
 export { type GrpcOptions, grpcTransport } from "./grpc-transport.ts";
+export { snapshotTimeoutMs, WATCH_BACKLOG_MAX, WATCH_DEADLINE_MS } from "./history-limits.ts";
 export { type HttpGetOptions, httpGet } from "./http-get.ts";
 export { keepAliveOnce, leaseKeepAlives, leaseRenewals } from "./lease-keep-alive.ts";
 export { STALL_CHECK, WANTS_LEADER } from "./monitored-link.ts";
