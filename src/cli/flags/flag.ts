@@ -23,6 +23,8 @@ export interface Flag {
   readonly value: FlagValue;
   /** Suggestions of the shell for the value. */
   readonly choices?: readonly string[];
+  /** For a list: whether each occurrence is one item, also if it has commas. */
+  readonly isVerbatim?: boolean;
 }
 
 export type Flags = Readonly<Record<string, Flag>>;
@@ -56,6 +58,11 @@ export function listFlag(summary: string, value: readonly string[]): Flag {
   return { type: "option", kind: "strings", summary, value };
 }
 
+/** A flag that can be repeated, and whose values may contain commas. */
+export function repeatedFlag(summary: string): Flag {
+  return { ...listFlag(summary, []), isVerbatim: true };
+}
+
 /** The placeholder for the value in a usage line; empty for booleans. */
 export function valueWord(flag: Flag): string {
   switch (flag.kind) {
@@ -70,6 +77,7 @@ export function valueWord(flag: Flag): string {
 
 export function parseFlagValue(flag: Flag, text: string): Parsed<FlagValue> {
   if (flag.kind === "string") return { ok: true, value: text };
+  if (flag.isVerbatim) return { ok: true, value: [text] };
   return flag.kind === "strings" ? parseCommaList(text) : parseScalar(flag.kind, text);
 }
 
