@@ -87,6 +87,7 @@ export default defineConfig({
     ],
     globalSetup: ["test/support/harness/build-threads.ts"],
     setupFiles: [
+      "test/support/harness/own-directories.ts",
       "test/support/harness/alternate-threads.ts",
       "test/support/harness/property-seed.ts",
     ],

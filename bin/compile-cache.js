@@ -25,7 +25,8 @@ function isPrivate(folder) {
 
 /** Where a user's caches lie. Under `sudo` the variables may name the folders of another user. */
 function places() {
-  const { HOME, XDG_CACHE_HOME } = process.env;
+  const { ETCDX_CACHE_DIR, HOME, XDG_CACHE_HOME } = process.env;
+  if (ETCDX_CACHE_DIR) return [ETCDX_CACHE_DIR];
   const found = [];
   if (isOwn(XDG_CACHE_HOME)) found.push(path.join(XDG_CACHE_HOME, "etcdx"));
   if (isOwn(HOME)) found.push(path.join(HOME, ".cache", "etcdx"));
@@ -37,19 +38,21 @@ function places() {
 /**
  * Keeps compiled code for the next start. Node runs what it finds there, so the folder has to be the
  * user's own: Node's default is one for all users, with names that can be foretold.
+ * Returns the folder, if there is one.
  */
 function enableCompileCache() {
-  if (uid === undefined) return;
+  if (uid === undefined || process.env.NODE_DISABLE_COMPILE_CACHE) return undefined;
   for (const folder of places()) {
     try {
       fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
       if (!isPrivate(folder)) continue;
       nodeModule.enableCompileCache?.(folder);
-      return;
+      return folder;
     } catch {
       // A full or read-only disk: the next one, or none.
     }
   }
+  return undefined;
 }
 
 module.exports = { enableCompileCache };

@@ -6,6 +6,8 @@ const path = require("node:path");
 const { enableCompileCache } = require("./compile-cache.js");
 
 const names = ["etcdx", "etcd", "etcdctl", "etcdutl"];
+/** Last words of the commands in `probe.cjs`. Each has a file in the code cache. */
+const probeWords = ["health", "get", "put", "del"];
 let isFinished = false;
 
 /** The program that was called: by the name of a link, else by the file behind it. */
@@ -17,10 +19,20 @@ function programName() {
 }
 
 /** The built program; in a checkout that was not built, the sources. */
-function loadMain(name, words) {
+function loadMain(name, words, cache) {
   const probe = path.join(__dirname, "..", "dist", "probe.cjs");
-  const mayBeProbe = words.includes("endpoint") && words.includes("health") && fs.existsSync(probe);
-  if (mayBeProbe && require(probe).isProbe(name, words)) return require(probe);
+  const word = probeWords.find((each) => words.includes(each));
+  if (word !== undefined && fs.existsSync(probe)) {
+    // A run that only prints help has compiled little that the command needs.
+    const isCached = cache !== undefined && !words.includes("--help") && !words.includes("-h");
+    const { program, keep } = isCached
+      ? require("./code-cache.js").requireCached(probe, path.join(cache, `${word}.code`))
+      : { program: require(probe) };
+    if (program.isProbe(name, words)) {
+      keep?.();
+      return program;
+    }
+  }
   const built = path.join(__dirname, "..", "dist", "main.cjs");
   if (fs.existsSync(built)) return require(built);
   return import("../src/main.ts");
@@ -85,12 +97,12 @@ function keepIgnoringHangups() {
 async function launch() {
   keepIgnoringHangups();
   if (process.pid === 1) endAsProcessOne();
-  enableCompileCache();
+  const cache = enableCompileCache();
   const name = programName();
   nameProcess(name);
   failIfUnfinished(name);
   const words = process.argv.slice(2);
-  const { main } = await loadMain(name, words);
+  const { main } = await loadMain(name, words, cache);
   const code = await main(name, words);
   isFinished = true;
   process.exit(code);

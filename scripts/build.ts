@@ -8,7 +8,7 @@
  * one entry in the compile cache, no module graph to resolve. Modules in it that a command does not
  * use are not evaluated, and packages that only few commands need are separate files. The server
  * and the embedding API are ES modules with common chunks; `main.cjs` loads the server on demand.
- * `probe.cjs` is the part of it that `endpoint health` needs. `build-library.ts` builds the client library.
+ * `probe.cjs` is the part of it that `get`, `put`, `del` and `endpoint health` need. `build-library.ts` builds the client library.
  *
  * With `--failpoints` it builds programs for tests, which can be stopped and slowed down at the places
  * in `src/base/failpoint-names.ts`, into a folder of their own. With `--check` it builds nothing, and only
@@ -169,8 +169,12 @@ const lazyCommands: Plugin = {
 const onlyProbe: Plugin = {
   name: "only probe",
   setup: (hooks) =>
-    hooks.onResolve({ filter: /\?whole$|^\.\/commands\/(?:util|init|dev)\// }, ({ path }) =>
-      path === "./health.ts?whole" ? undefined : { path, external: true },
+    hooks.onResolve(
+      { filter: /\?whole$|^\.\/commands\/(?:util|init|dev)\// },
+      ({ path, importer }) =>
+        /\/ctl\/(?:endpoint\/health|get|put|del)\.ts$/.test(importer)
+          ? undefined
+          : { path, external: true },
     ),
 };
 
