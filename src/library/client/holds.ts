@@ -85,6 +85,18 @@ export async function waitInQueue(
   }
 }
 
+/**
+ * Node's functions wrap the reason of a signal in an `AbortError`. The result is a `LostError` with
+ * that error's name, code and other properties, so that callers can test for either.
+ */
+function asLoss(error: unknown, { reason }: AbortSignal): unknown {
+  const isWrapper = error instanceof Error && error.name === "AbortError" && error.cause === reason;
+  if (!isWrapper || !(reason instanceof LostError)) return error;
+  return Object.assign(new LostError(error.message, { cause: reason }), error, {
+    name: error.name,
+  });
+}
+
 /** An acquired lock or a won election, until it is released or lost. */
 export class Hold implements AsyncDisposable {
   /**
@@ -139,6 +151,8 @@ export class Hold implements AsyncDisposable {
       hold.signal.throwIfAborted();
       await hold.#confirm();
       return result;
+    } catch (error) {
+      throw asLoss(error, hold.signal);
     } finally {
       await hold[Symbol.asyncDispose]();
     }
