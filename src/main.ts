@@ -113,8 +113,12 @@ async function completeWords(verb: string, words: readonly string[]): Promise<nu
   if (rest.length > 0 && topic === "util") return runUtil([verb, ...rest], false);
   if (rest.length > 0 && (topic === "top" || topic === "doctor"))
     return runCtl([verb, ...words], false);
-  const { answerTopics } = await import("./cli/ctl/complete.ts");
+  const { answerTopics, answerFlags } = await import("./cli/ctl/complete.ts");
   const described = verb === "__complete";
+  if (rest.at(-1)?.startsWith("-") === true) {
+    const flags = await (await import("./cli/help/oclif.ts")).describedFlags(words);
+    return answerFlags(flags, rest.at(-1) ?? "", { terminal: processTerminal(), described });
+  }
   const typed = rest.length === 0 ? topic : undefined;
   return answerTopics(typed, { terminal: processTerminal(), described });
 }

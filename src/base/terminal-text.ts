@@ -54,3 +54,8 @@ export function printableLines(told: Uint8Array): string {
   const parts = decodeBytes(told).split(/([\n\t])/);
   return parts.map((part, at) => (at % 2 === 0 ? printable(part) : part)).join("");
 }
+
+/** Like {@link printable}, for a line of a value, which keeps its tabs. */
+export function printableLine(told: ByteText): string {
+  return told.split("\t").map(printable).join("\t");
+}

@@ -59,6 +59,8 @@ const USUAL: ReadonlySet<string> = new Set([
   "cert",
   "key",
   "client-config",
+  "context",
+  "write-out",
 ]);
 
 export function helpFlag(name: string): Flag {
@@ -100,7 +102,9 @@ function matchName(commands: readonly Command[], word: string): Command | undefi
   const exact = commands.find((command) => command.words.at(-1) === word);
   if (exact !== undefined) return exact;
   const begins = commands.filter((command) => command.words.at(-1)?.startsWith(word) === true);
-  return begins.length === 1 ? begins[0] : undefined;
+  // An added command must not take an abbreviation away, as `grep` would take `g` from `get`.
+  const meant = begins.length === 1 ? begins : begins.filter(({ isOwn }) => isOwn !== true);
+  return meant.length === 1 ? meant[0] : undefined;
 }
 
 /** Index of the first word that is neither a flag, nor a flag's value, nor empty. */

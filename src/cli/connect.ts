@@ -14,13 +14,15 @@ import {
   type TlsOptions,
 } from "../client/index.ts";
 import type { Call } from "./command.ts";
+import { applyConnection } from "./contexts/connection-source.ts";
 import { badArguments, CommandFailure, ExitCode } from "./failures/exit-code.ts";
-import { applyClientConfig, CLIENT_CONFIG } from "./flags/client-config.ts";
+import { CLIENT_CONFIG } from "./flags/client-config.ts";
 import { applyEnvironment, variableName } from "./flags/environment.ts";
 import { type FlagValues, formatFlagValue } from "./flags/flag.ts";
+import { outputFormat } from "./flags/output-format.ts";
 import { authoritiesProblem, keyPairProblem } from "./key-pair.ts";
 import type { Print, Printer, PrintOptions } from "./print/printable.ts";
-import { createPrinter, type Format, isFormat } from "./print/printer.ts";
+import { createPrinter, type Format } from "./print/printer.ts";
 import { isInteractive, isPersonHelped, isTableFitted } from "./terminal/interactive.ts";
 import { logLine } from "./terminal/log-line.ts";
 import { askPassword, passwordLogin } from "./terminal/password.ts";
@@ -43,6 +45,8 @@ export interface Session {
   readonly format: Format;
   readonly printer: Printer;
   readonly options: ClientOptions;
+  /** The name of the context that the connection comes from. */
+  readonly context?: string | undefined;
 }
 
 export interface SessionOptions {
@@ -51,6 +55,46 @@ export interface SessionOptions {
   readonly valueOnly?: boolean;
   /** Whether the answer is a list, which is printed as a table on a terminal. */
   readonly isList?: boolean;
+  /** Whether only `--context` selects a context, as for a command that reads a file. */
+  readonly ignoresCurrentContext?: boolean;
+}
+
+/**
+ * Completes the flags from the environment, a client file or a context.
+ * @throws {CommandFailure} for a conflict, an unknown format, or an unusable file
+ */
+export function readSurroundings(
+  call: Call,
+  { claimed = [], ignoresCurrentContext = false }: SessionOptions = {},
+): Pick<Session, "format" | "context"> {
+  const { values, terminal, program } = call;
+  const names = [...Object.keys(program.globalFlags), "cluster"].filter(
+    (name) => values.flag(name) !== undefined,
+  );
+  const source = { values, names, terminal, claimed, isExact: program.isExact === true };
+  const isHelped = isPersonHelped(program, terminal);
+  const context = applyConnection(
+    call,
+    (environment) => applyEnvironment({ ...source, environment, isPersonHelped: isHelped }),
+    !ignoresCurrentContext,
+  );
+  if (values.bool("debug")) printSettings(names, values, terminal);
+  return { format: outputFormat(call), context };
+}
+
+/**
+ * The session of a command with one call, and that call's deadline. As in etcdctl, the time runs
+ * from the start, and only the flag sets it. A context or a client file can set it too, and their
+ * time runs after the prompt for the password.
+ */
+export async function openTimedSession(
+  call: Call,
+  options?: SessionOptions,
+): Promise<Session & { readonly deadlineMs: number }> {
+  const early = commandDeadline(call.values);
+  const session = await openSession(call, options);
+  const isSaved = session.context !== undefined || call.values.ownText(CLIENT_CONFIG) !== "";
+  return { ...session, deadlineMs: isSaved ? commandDeadline(call.values) : early };
 }
 
 /**
@@ -58,28 +102,8 @@ export interface SessionOptions {
  * @throws {CommandFailure} for a conflict, an unknown format, or unusable settings
  */
 export async function openSession(call: Call, options: SessionOptions = {}): Promise<Session> {
-  const { values, environment, terminal } = call;
-  const names = [...Object.keys(call.program.globalFlags), "cluster"].filter(
-    (name) => values.flag(name) !== undefined,
-  );
-  // A file on the command line takes precedence over variables, which may be for another cluster.
-  const isFileFirst = values.ownText(CLIENT_CONFIG) !== "";
-  if (isFileFirst) applyClientConfig(values);
-  applyEnvironment({
-    values,
-    names,
-    environment,
-    terminal,
-    claimed: options.claimed ?? [],
-    isPersonHelped: isPersonHelped(call.program, terminal),
-    isExact: call.program.isExact === true,
-  });
-  if (!isFileFirst) applyClientConfig(values);
-  if (values.bool("debug")) printSettings(names, values, terminal);
-  const format = values.text("write-out");
-  if (!isFormat(format, call.program.isExact === true)) {
-    throw new CommandFailure(ExitCode.badFeature, "unsupported output format");
-  }
+  const { values, terminal } = call;
+  const { format, context } = readSurroundings(call, options);
   const hex = values.bool("hex");
   const isForPerson = isInteractive(call);
   const printOptions = { hex, valueOnly: options.valueOnly ?? false, isQuoted: isForPerson };
@@ -90,13 +114,14 @@ export async function openSession(call: Call, options: SessionOptions = {}): Pro
     printer = personPrinter(printer, terminal.errorColumns() ?? COLUMNS_DEFAULT, isTable);
   }
   const seeksLeader = call.program.isExact !== true;
-  const clientOptions = { ...(await connection(values, terminal)), seeksLeader };
-  if (!isPersonHelped(call.program, terminal)) return { format, printer, options: clientOptions };
+  const clientOptions = { ...(await connection(values, terminal, context)), seeksLeader };
+  const session = { format, printer, context, options: clientOptions };
+  if (!isPersonHelped(call.program, terminal)) return session;
   // Log lines about each attempt do not help a user who already has the error.
   const { onAttemptFailure: _, ...quiet } = clientOptions;
   const { Waiting } = await import("./terminal/waiting.ts");
   const { begin: onWait } = new Waiting(terminal, quiet);
-  return { format, printer, options: { ...quiet, onWait } };
+  return { ...session, options: { ...quiet, onWait } };
 }
 
 /** @throws {CommandFailure} for values of an unknown kind */
@@ -145,9 +170,19 @@ async function discoveredEndpoints(values: FlagValues, terminal: Terminal): Prom
   });
 }
 
-async function connection(values: FlagValues, terminal: Terminal): Promise<ClientOptions> {
-  const tls = tlsOptions(values);
-  const login = loginOptions(values, terminal);
+async function connection(
+  values: FlagValues,
+  terminal: Terminal,
+  context: string | undefined,
+): Promise<ClientOptions> {
+  let tls: TlsOptions | undefined;
+  try {
+    tls = tlsOptions(values);
+  } catch (error) {
+    if (context === undefined || !(error instanceof CommandFailure)) throw error;
+    throw badArguments(`context ${context}: ${error.message}`);
+  }
+  const login = loginOptions(values, terminal, context);
   return {
     endpoints: await endpointsOf(values, terminal),
     dialTimeoutMs: durationMs(values, "dial-timeout"),
@@ -162,10 +197,19 @@ async function connection(values: FlagValues, terminal: Terminal): Promise<Clien
 }
 
 /** A token takes precedence over a user. */
-function loginOptions(values: FlagValues, terminal: Terminal): ClientLogin | undefined {
+function loginOptions(
+  values: FlagValues,
+  terminal: Terminal,
+  context: string | undefined,
+): ClientLogin | undefined {
   const token = values.text("auth-jwt-token");
   if (token !== "") return { token };
-  const ask = (): string => askPassword(terminal, "Password: ");
+  // Standard output may be a file, where nobody would see the prompt.
+  const prompting = { line: terminal.line.bind(terminal), out: terminal.error.bind(terminal) };
+  const ask = (): string =>
+    context === undefined
+      ? askPassword(terminal, "Password: ")
+      : askPassword(prompting, `Password for the context ${context}: `);
   return passwordLogin(values.text("user"), values.text("password"), ask);
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Program } from "./command.ts";
-import { CLIENT_CONFIG, clientConfigFlag } from "./flags/client-config.ts";
+import { CLIENT_CONFIG, CONTEXT, clientConfigFlag, contextFlag } from "./flags/client-config.ts";
 import { formats } from "./print/printer.ts";
 
 /** A program under etcd's name. */
@@ -15,7 +15,8 @@ export function ownProgram(program: Program, name: string): Program {
   if (output === undefined) return { ...program, name };
   const choices = [...formats, "yaml"].sort();
   const summary = `output format: ${choices.slice(0, -1).join(", ")} or yaml`;
-  const file = "endpoints" in others ? { [CLIENT_CONFIG]: clientConfigFlag } : {};
+  const saved = { [CLIENT_CONFIG]: clientConfigFlag, [CONTEXT]: contextFlag };
+  const file = "endpoints" in others ? saved : {};
   return {
     ...program,
     name,

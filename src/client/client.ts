@@ -58,6 +58,8 @@ export class Client {
   readonly #balancer: Balancer;
   readonly #login: LoginKeeper;
   #isClosed = false;
+  /** Only kept with `onWait`. */
+  #wasServed = false;
 
   /** @throws {ClientOptionsError} without endpoints or with contradictory limits */
   constructor(options: ClientOptions) {
@@ -126,11 +128,21 @@ export class Client {
 
   /** Notifies the observer of waiting calls. */
   async #waiting<T>(work: () => Promise<T>): Promise<T> {
-    const end = this.#options.onWait?.();
+    const { onWait } = this.#options;
+    if (onWait === undefined) return await work();
+    const { promise: givenUp, reject } = Promise.withResolvers<never>();
+    const end = onWait((error) => {
+      if (this.#wasServed || this.hasHealthyEndpoint) return;
+      reject(error);
+      // A write that has failed for its caller must not be sent later.
+      this.close();
+    });
     try {
-      return await work();
+      const result = await Promise.race([givenUp, work()]);
+      this.#wasServed = true;
+      return result;
     } finally {
-      end?.();
+      end();
     }
   }
 

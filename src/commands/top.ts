@@ -38,7 +38,7 @@ async function run(call: Call): Promise<number> {
     const text = "top takes no arguments: --endpoints names members";
     throw badArguments(text);
   }
-  const { format, options } = await openSession(call);
+  const { format, options, context } = await openSession(call);
   const dataText = await dataTextOf(format);
   // The screen itself shows calls that fail or wait.
   const { onAttemptFailure: _, onWait: __, ...client } = options;
@@ -53,6 +53,8 @@ async function run(call: Call): Promise<number> {
     client,
     isInteractive: isLive,
     dataText,
+    isSeen: isInteractive(call),
+    context,
     metricsEndpoints,
     allowsChanges,
     hasMouse,

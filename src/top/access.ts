@@ -6,6 +6,8 @@ import type { MemberAccess } from "../collector/index.ts";
 
 /** The screens' access to the cluster, and their notification about new data. */
 export interface Access {
+  /** The name of the context that the connection comes from. */
+  readonly context?: string | undefined;
   /** Calls any member that answers. */
   readonly call: Client["call"];
   readonly members: () => readonly MemberAccess[];

@@ -7,7 +7,9 @@ import {
   MaintenanceService,
 } from "../api/gen/etcdserverpb.ts";
 import { decodeBytes } from "../base/byte-text.ts";
-import { editValue } from "../cli/keys/value-editor.ts";
+import { BROKEN_JSON, editValue } from "../cli/keys/value-editor.ts";
+import { isConfirmed } from "../cli/terminal/confirmation.ts";
+import { processTerminal } from "../cli/terminal/terminal.ts";
 import type { Client } from "../client/index.ts";
 import type { ClusterState, MemberState } from "../collector/index.ts";
 import { type Access, callOptions } from "./access.ts";
@@ -83,12 +85,20 @@ export function deletion({ call }: Access, key: Uint8Array): Change {
 }
 
 /** Opens the value of a key in the user's editor; its lease stays. */
-export async function edition({ call }: Access, key: Uint8Array): Promise<string> {
+export async function edition({ call, context }: Access, key: Uint8Array): Promise<string> {
   const [before] = (await call(KVService.range, { key }, callOptions())).kvs;
   if (before === undefined) return `${escapeForTerminal(key)} does not exist any more`;
   if (!isReadable(decodeBytes(before.value))) return "the value is not text, and cannot be edited";
   const write = async (request: object): Promise<boolean> =>
     (await call(KVService.txn, request, callOptions())).succeeded;
-  const isChanged = await editValue({ key, before, environment: process.env, write });
+  const acceptsBrokenJson = () =>
+    isConfirmed(processTerminal(), context, `${BROKEN_JSON} Save it?`);
+  const isChanged = await editValue({
+    key,
+    before,
+    environment: process.env,
+    write,
+    acceptsBrokenJson,
+  });
   return isChanged ? `updated ${escapeForTerminal(key)}` : "no changes";
 }

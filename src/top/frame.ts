@@ -28,7 +28,15 @@ const COLOURS: Readonly<Record<Word, Colour>> = {
 };
 
 /** The status of the cluster, and `rest` on the right. Scripts read `WELL` from `--once`. */
-export function titleRow(state: ClusterState, rest: string, columns: number, isOnce = false): Row {
+export function titleRow(
+  state: ClusterState,
+  rest: string,
+  columns: number,
+  {
+    isOnce = false,
+    context,
+  }: { readonly isOnce?: boolean; readonly context?: string | undefined } = {},
+): Row {
   const { word, text } = statusLine(state, !isOnce);
   const revision = state.revision === 0 ? "" : `revision ${countText(state.revision)}  `;
   const chip: Span = {
@@ -37,7 +45,7 @@ export function titleRow(state: ClusterState, rest: string, columns: number, isO
     color: "black",
     bold: true,
   };
-  const left = ` ${text}`;
+  const left = context === undefined ? ` ${text}` : ` [${context}] ${text}`;
   const room = columns - widthOf(chip.text) - widthOf(left) - 2;
   const right = [`${revision}${rest} `, `${rest} `, ""].find((one) => widthOf(one) <= room) ?? "";
   const gap = " ".repeat(Math.max(room + 2 - widthOf(right), 0));

@@ -26,6 +26,10 @@ export interface TopSettings {
   readonly isInteractive: boolean;
   /** Prints the state once as JSON or YAML, instead of text. */
   readonly dataText?: ((data: object) => string) | undefined;
+  /** Whether a state that is printed once has the words of the live view; scripts know older ones. */
+  readonly isSeen?: boolean;
+  /** The name of the context that the connection comes from. */
+  readonly context?: string | undefined;
   readonly metricsEndpoints?: readonly string[];
   /** Whether keys may change the cluster, after confirmation. */
   readonly allowsChanges: boolean;
@@ -43,6 +47,8 @@ export async function runTop({
   client,
   isInteractive,
   dataText,
+  isSeen = false,
+  context,
   metricsEndpoints = [],
   allowsChanges,
   hasMouse,
@@ -60,7 +66,7 @@ export async function runTop({
   try {
     if (!isInteractive) {
       await poll.round({ isPatient: true });
-      out(dataText ? dataText(clusterJson(state)) : clusterText(state));
+      out(dataText ? dataText(clusterJson(state)) : clusterText(state, isSeen, context));
       for (const { member, advice, command, remedy } of dataText ? [] : problemsOf(state)) {
         const next = remedy ? `${remedy.text}\n  ${remedy.command}\n` : "";
         error?.(`${member ? `${member.name}: ` : ""}${advice}\n  ${command}\n${next}`);
@@ -72,12 +78,14 @@ export async function runTop({
       members: () => poll.members(),
       connect: poll.connect,
       username: userOf(client),
+      context,
     };
     const screens = (changed: () => void): Screen[] => furtherScreens({ ...access, changed });
     const top = new Top({
       state,
       screens,
       allowsChanges,
+      context,
       round: () => poll.round(),
       clientOf: (id) => poll.clientOf(id),
       ...(power && { power }),
@@ -90,10 +98,14 @@ export async function runTop({
   }
 }
 
-function clusterText(state: ClusterState): string {
+function clusterText(state: ClusterState, isSeen: boolean, context: string | undefined): string {
+  const isOnce = !isSeen;
   const table =
-    state.members.length === 0 ? [] : memberRows(state, COLUMNS, Date.now(), { isOnce: true });
-  const rows = [titleRow(state, "", COLUMNS, true), ...table];
+    state.members.length === 0 ? [] : memberRows(state, COLUMNS, Date.now(), { isOnce });
+  const rows = [
+    titleRow(state, "", COLUMNS, { isOnce, context: isSeen ? context : undefined }),
+    ...table,
+  ];
   return rows.map((spans) => `${plain(spans).trimEnd()}\n`).join("");
 }
 

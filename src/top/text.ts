@@ -21,6 +21,13 @@ export function fitRight(text: string, width: number): string {
   return own <= width ? " ".repeat(width - own) + text : cut(text, width);
 }
 
+/** A URL of at most this width. A longer one loses the end of its host, and keeps its port. */
+export function fitUrl(url: string, width: number): string {
+  if (widthOf(url) <= width) return url;
+  const port = /:\d+$/.exec(url)?.[0] ?? "";
+  return cut(url, width - port.length) + port;
+}
+
 let segments: Intl.Segmenter | undefined;
 
 function cut(text: string, width: number): string {

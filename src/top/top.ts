@@ -36,6 +36,8 @@ export interface TopOptions {
   readonly allowsChanges?: boolean;
   /** A client of only one member; undefined while it does not answer. */
   readonly clientOf?: (id: bigint) => Client | undefined;
+  /** The name of the context, for the title and for each question. */
+  readonly context?: string | undefined;
   readonly power?: Power;
   readonly banner?: Banner;
 }
@@ -45,6 +47,8 @@ export interface Banner {
   /** Precedes the text if both fit. */
   readonly label: string;
   readonly text: string;
+  /** A further row, for screens with room for it. */
+  readonly more?: string;
   readonly command: () => Command;
 }
 
@@ -130,7 +134,8 @@ export class Top {
   /** All rows of the screen, top to bottom. */
   rows(size: Size): Row[] {
     if (size.columns < SIZE_MIN.columns || size.rows < SIZE_MIN.rows) return smallFrame(size);
-    const title = titleRow(this.#options.state, this.#rounds.pace, size.columns);
+    const { state, context } = this.#options;
+    const title = titleRow(state, this.#rounds.pace, size.columns, { context });
     const last = [...this.#bannerRows(size), this.#keysRow(), this.#lastRow(size.columns)];
     const bodySize = { columns: size.columns, rows: size.rows - 1 - last.length };
     const rows = frame(size, title, this.#screen.rows(bodySize, this.#now()), last);
@@ -144,9 +149,12 @@ export class Top {
     if (banner === undefined || rows < SIZE_MIN.rows + BANNER_ROWS) return [];
     const [key, effect] = banner.command();
     const text = ` ${escapeForTerminal(banner.text)}`;
+    const more = ` ${escapeForTerminal(banner.more ?? "")}`;
+    const hasMore = more !== " " && widthOf(more) <= columns && rows > SIZE_MIN.rows + BANNER_ROWS;
     const labelled = ` ${banner.label} ${text}`;
     return [
       row(widthOf(labelled) <= columns ? labelled : text, { color: "cyan" }),
+      ...(hasMore ? [row(more, { color: "cyan" })] : []),
       hintSpans([[key, effect]], KEYS_GAP),
     ];
   }
@@ -169,8 +177,9 @@ export class Top {
       return row(` ${this.#prompt.label} ${escapeForTerminal(this.#prompt.text)}▏`, { bold: true });
     }
     if (this.#change !== undefined) {
+      const { context } = this.#options;
       const answers: Row = [
-        { text: ` ${this.#change.question}  ` },
+        { text: ` ${context === undefined ? "" : `[${context}] `}${this.#change.question}  ` },
         { text: "y: yes", onClick: () => "y" },
         { text: ", any other key: no", onClick: () => "<escape>" },
       ];

@@ -3,10 +3,12 @@
 import { type Event, Event_EventType } from "../api/gen/mvccpb.ts";
 import { failureText } from "../cli/failures/failure-text.ts";
 import { prefixEnd } from "../cli/key-range.ts";
+import { isSecret, kubernetesObject } from "../cli/values/kubernetes-view.ts";
+import { formsOf, readableLines } from "../cli/values/value-lines.ts";
 import { type Client, statusDetails, WatchStream } from "../client/index.ts";
 import { type Access, ALL_KEYS } from "./access.ts";
-import { formsOf, valueRows } from "./keys/value-text.ts";
-import { isSecret } from "./keys/value-view.ts";
+import { valueRows } from "./keys/value-text.ts";
+import { FOLDED } from "./keys/view-keys.ts";
 import { ListCursor } from "./list-cursor.ts";
 import { BESIDE_COLUMNS, type Row, row, type Size, sideBySide } from "./row.ts";
 import type { Hint, Screen } from "./screen.ts";
@@ -169,8 +171,11 @@ function changeDetails({ atMs, event: { type, kv } }: Change, width: number): Ro
     row(facts, { dimColor: true }),
   ];
   if (isDelete) return head;
-  if (isSecret(kv.key)) return [...head, row(" hidden")];
-  const rows = valueRows(kv.value, formsOf(kv.value)[0] ?? "text", width - 2);
+  const rows = valueRows(
+    readableLines(kv.key, kv.value, FOLDED),
+    formsOf(kv.value)[0] ?? "text",
+    width - 2,
+  );
   return [...head, ...rows.map((spans) => [{ text: " " }, ...spans])];
 }
 
@@ -191,6 +196,6 @@ function changeRow({ atMs, event }: Change, columns: number): Row {
 }
 
 function valueText(key: Uint8Array, value: Uint8Array, columns: number): string {
-  if (isSecret(key)) return `hidden, ${bytesText(value.length)}`;
+  if (isSecret(key, kubernetesObject(value))) return `hidden, ${bytesText(value.length)}`;
   return escapeForTerminal(value.subarray(0, Math.min(columns, VALUE_BYTES)));
 }

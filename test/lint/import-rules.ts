@@ -214,6 +214,8 @@ export const importRules: readonly ImportRule[] = [
     "cli/print/yaml-text.ts",
     "cli/keys",
     "cli/kubernetes",
+    "cli/values",
+    "cli/terminal",
     "client",
     "api",
     "base",

@@ -11,6 +11,7 @@ import {
   shownGlobalFlags,
   subcommands,
 } from "../command-tree.ts";
+import { CONTEXT } from "../flags/client-config.ts";
 import type { Flag, Flags } from "../flags/flag.ts";
 import { parseFlags } from "../flags/flag-parser.ts";
 
@@ -57,7 +58,10 @@ export function complete(program: Program, words: readonly string[]): Completion
   }
   const { values, positional, countAtDash } = parsed.words;
   if (values.bool("help")) return { candidates: [], directive: CompletionDirective.noFiles };
-  if (awaited !== undefined) return valuesOf(awaited.flag);
+  if (awaited !== undefined) {
+    const argument = { ...parsed.words, name: CONTEXT };
+    return { ...valuesOf(awaited.flag), ...(awaited.flag === flags[CONTEXT] && { argument }) };
+  }
   const isGiven = (name: string): boolean => values.changed(name);
   if (last.startsWith("-") && !last.includes("=") && countAtDash === undefined) {
     return flagNames(program, command, last, isGiven);

@@ -10,7 +10,7 @@ import {
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import type { CallOptions, Client, Repeatable } from "../../client/index.ts";
 import type { Call } from "../command.ts";
-import { commandDeadline, openSession, printAnswer, withClient } from "../connect.ts";
+import { openTimedSession, printAnswer, withClient } from "../connect.ts";
 import { badArguments, ExitCode } from "../failures/exit-code.ts";
 import { alarmName } from "../print/alarm-name.ts";
 import { isInteractive } from "../terminal/interactive.ts";
@@ -19,8 +19,8 @@ type Ask = (client: Client, options: CallOptions & Repeatable) => Promise<AlarmR
 
 export async function printAlarms(call: Call, refusal: string, ask: Ask): Promise<number> {
   if (call.positional.length > 0) throw badArguments(refusal);
-  const options = { deadlineMs: commandDeadline(call.values), repeatable: true };
-  const session = await openSession(call);
+  const session = await openTimedSession(call);
+  const options = { deadlineMs: session.deadlineMs, repeatable: true };
   if (isInteractive(call)) {
     const text = await withClient(session.options, async (client) => {
       const { alarms } = await ask(client, options);

@@ -37,6 +37,21 @@ export function answerTopics(
   return ExitCode.success;
 }
 
+/** The flags that begin with the typed word, for a command that has no `Program`. */
+export function answerFlags(
+  flags: readonly { readonly name: string; readonly summary?: string }[],
+  typed: string,
+  { terminal, described }: AnswerOptions,
+): number {
+  for (const { name, summary = "" } of flags) {
+    if (!`--${name}`.startsWith(typed)) continue;
+    terminal.out(described ? `--${name}\t${summary.replaceAll("\n", " ")}\n` : `--${name}\n`);
+  }
+  const { files, noFiles } = CompletionDirective;
+  terminal.out(`:${typed.includes("=") ? files : noFiles}\n`);
+  return ExitCode.success;
+}
+
 const directiveNames: Readonly<Record<CompletionDirective, string>> = {
   [CompletionDirective.files]: "ShellCompDirectiveDefault",
   [CompletionDirective.noFiles]: "ShellCompDirectiveNoFileComp",

@@ -5,7 +5,7 @@ import {
   MaintenanceService,
 } from "../../api/gen/etcdserverpb.ts";
 import type { Call } from "../command.ts";
-import { commandDeadline, openSession, printAnswer, withClient } from "../connect.ts";
+import { openTimedSession, printAnswer, withClient } from "../connect.ts";
 import { badArguments, ExitCode } from "../failures/exit-code.ts";
 
 export function target({ positional: [version, ...more] }: Call): string {
@@ -25,8 +25,8 @@ export async function downgrade(
   done: string,
   version: string,
 ): Promise<number> {
-  const deadlineMs = commandDeadline(call.values);
-  const session = await openSession(call);
+  const session = await openTimedSession(call);
+  const { deadlineMs } = session;
   const { format, printer, options } = session;
   const response = await withClient(options, (client) =>
     client.call(MaintenanceService.downgrade, { action, version }, { deadlineMs }),

@@ -6,7 +6,7 @@ import { parseGoInteger } from "../../base/go-number.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Client, RpcError } from "../../client/index.ts";
 import type { Call } from "../command.ts";
-import { commandDeadline, openSession, printAnswer, withClient } from "../connect.ts";
+import { openTimedSession, printAnswer, withClient } from "../connect.ts";
 import { badArguments, ExitCode } from "../failures/exit-code.ts";
 import type { MemberChanged, Print, Printer } from "../print/printable.ts";
 import { memberArgument, parseMemberId } from "./member-arguments.ts";
@@ -33,8 +33,7 @@ export async function changeMember<Response>(
   change: (client: Client, ID: bigint, deadlineMs: number) => Promise<Response>,
   printOf: (printer: Printer) => Print<MemberChanged<Response>> | undefined,
 ): Promise<number> {
-  const deadlineMs = commandDeadline(call.values);
-  const { options, format, printer } = await openSession(call);
+  const { options, format, printer, deadlineMs } = await openTimedSession(call);
   const answer = await withClient(options, (client) =>
     withMember(client, member, deadlineMs, async (id) => {
       return { id, response: await change(client, id, deadlineMs) };

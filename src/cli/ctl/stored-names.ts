@@ -7,6 +7,8 @@ import { folderCut } from "../../base/folder-sizes.ts";
 import type { CallOptions, Client } from "../../client/index.ts";
 import type { Call } from "../command.ts";
 import { openSession, withClient } from "../connect.ts";
+import { ContextStore } from "../contexts/context-store.ts";
+import { CONTEXT } from "../flags/client-config.ts";
 import { behind, prefixEnd, prefixRange } from "../key-range.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 
@@ -60,9 +62,13 @@ export async function storedNames(
   typed: ByteText,
 ): Promise<ByteText[] | undefined> {
   const look = LOOKUPS.get(argument);
-  if (look === undefined) return undefined;
+  if (look === undefined && argument !== CONTEXT) return undefined;
   const callOptions = { deadlineMs: Date.now() + ANSWER_MS, repeatable: true };
   try {
+    if (look === undefined) {
+      const start = typed.replace(/^--context=/, "");
+      return new ContextStore(call.environment).names().filter((name) => name.startsWith(start));
+    }
     const { options } = await openSession({ ...call, terminal: NOBODY });
     const names = await withClient({ ...options, dialTimeoutMs: ANSWER_MS }, (client) =>
       look(client, typed, callOptions),

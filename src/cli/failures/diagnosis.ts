@@ -3,8 +3,9 @@
 import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
-import { Client, type ClientOptions, httpGet, RpcError } from "../../client/index.ts";
+import { Client, type ClientOptions, RpcError } from "../../client/index.ts";
 import { adviceFor } from "./advice.ts";
+import { endpointProblems } from "./endpoint-problem.ts";
 import { knowsNoLeader } from "./no-leader.ts";
 
 /** Why a call gets no answer. */
@@ -30,8 +31,8 @@ export async function diagnose(options: ClientOptions, waitMs: number): Promise<
     if (login !== undefined && error.details === rpcErrors.userEmpty.message) {
       return certain(await loginAdvice(options, waitMs));
     }
-    const wrongPort = await peerPortAdvice(options, waitMs);
-    const advice = wrongPort ?? adviceFor(error.details);
+    const final = (await endpointProblems(options)).find((problem) => problem?.isFinal);
+    const advice = final?.advice ?? adviceFor(error.details);
     if (advice !== undefined) return certain(advice);
     return { advice: silence(options.endpoints), isCertain: false };
   } finally {
@@ -52,21 +53,6 @@ async function loginAdvice(
   return login !== undefined && "token" in login
     ? "the cluster does not know this token, perhaps since it was restored: log in again"
     : undefined;
-}
-
-/** For endpoints where members listen to each other. */
-async function peerPortAdvice(
-  { endpoints, tls }: ClientOptions,
-  waitMs: number,
-): Promise<string | undefined> {
-  for (const endpoint of endpoints) {
-    const response = httpGet(endpoint, "/members", { tls, timeoutMs: waitMs });
-    const page = (await response.catch(() => undefined))?.text;
-    const urls = page?.startsWith("[{") && /"peerURLs".*"clientURLs":\["([^"]*)"/s.exec(page)?.[1];
-    if (!urls) continue;
-    return `${escapeForTerminal(endpoint)} is the port for members: use a client URL, such as ${escapeForTerminal(urls)}`;
-  }
-  return undefined;
 }
 
 function silence(endpoints: readonly string[]): string {

@@ -17,6 +17,22 @@ const rows: readonly Row[] = [
     "nothing is listening on $1",
     "start the server, or set --endpoints to its client URL",
   ],
+  [
+    /address (\S+): missing port in address/,
+    "$1 has no port",
+    "add the port to --endpoints, usually :2379",
+  ],
+  [
+    /address (\S+): too many colons in address/,
+    "$1 is not HOST:PORT",
+    "put an IPv6 address in brackets, as in [::1]:2379",
+  ],
+  [
+    /(?:address |lookup tcp\/)(\S+): (?:invalid|unknown) port/,
+    "$1 is not a port",
+    "write each of --endpoints as HOST:PORT, http://HOST:PORT or https://HOST:PORT",
+  ],
+  [/dial tcp: missing address/, "an endpoint is empty", "check the commas in --endpoints"],
   [/lookup (\S+): no such host/, "cannot resolve $1", "check its spelling in --endpoints"],
   [
     /server preface: (?:EOF|http2: frame too large)/,
@@ -45,6 +61,11 @@ const rows: readonly Row[] = [
     /signed by unknown authority/,
     "the server's certificate is signed by an unknown CA",
     "set --cacert to that CA",
+  ],
+  [
+    /remote error: tls: (?:unknown certificate|(?:expired|revoked|unsupported) certificate)/,
+    "the server does not accept the client certificate",
+    "use one that is valid, and from a CA that it trusts",
   ],
   [
     /remote error: tls: (?:certificate required|.* certificate|.* authority|handshake failure)/,

@@ -14,49 +14,82 @@ export const clientConfigFlag: Flag = textFlag(
   "JSON file with endpoints and certificates, as written by etcdx init",
 );
 
+export const CONTEXT = "context";
+export const contextFlag: Flag = textFlag("saved connection to use; see etcdx ctl context");
+
+/** Values of flags as on a command line, by the flags' names. */
+export type Settings = ReadonlyMap<string, string>;
+
 /** Relative to the file, so that its directory can be moved. */
-const PATHS: readonly string[] = ["cacert", "cert", "key"];
-const LOGIN: readonly string[] = ["user", "password"];
-const KEYS: readonly string[] = [
+export const PATHS: readonly string[] = ["cacert", "cert", "key"];
+export const LOGIN: readonly string[] = ["user", "password"];
+export const TIMEOUTS: readonly string[] = ["dial-timeout", "command-timeout"];
+export const SWITCHES: readonly string[] = [
+  "insecure-transport",
+  "insecure-discovery",
+  "insecure-skip-tls-verify",
+];
+export const KEYS: readonly string[] = [
   "endpoints",
   ...PATHS,
   ...LOGIN,
-  "dial-timeout",
-  "command-timeout",
+  ...TIMEOUTS,
+  "discovery-srv",
+  "discovery-srv-name",
+  ...SWITCHES,
 ];
 
 /**
- * Sets the flags that have no value yet from the client file, if there is one.
- * @throws {CommandFailure} if the file is unusable
+ * Sets the flags that have no value yet.
+ * @param path the file of the settings, for the error
+ * @throws {CommandFailure} for a value that its flag does not accept
  */
-export function applyClientConfig(values: FlagValues): void {
-  const path = values.ownText(CLIENT_CONFIG);
-  if (path === "") return;
+export function applySettings(values: FlagValues, settings: Settings, path: string): void {
   // The file's password belongs to the file's user.
   const overridden = values.changed("user") ? LOGIN : [];
-  for (const [name, text] of readSettings(path)) {
+  for (const [name, text] of settings) {
     if (values.changed(name) || overridden.includes(name)) continue;
-    const parsed = values.assign(name, PATHS.includes(name) ? resolve(dirname(path), text) : text);
+    const parsed = values.assign(name, text);
     if (!parsed.ok) throw badArguments(`${path}: ${name}: ${parsed.error}`);
   }
 }
 
-function readSettings(path: string): [name: string, text: string][] {
+/**
+ * The settings of a client file, with absolute paths.
+ * @param origin what has named the file, for the error
+ * @throws {CommandFailure} if the file is unusable
+ */
+export function readSettings(path: string, origin = `--${CLIENT_CONFIG}`): Settings {
   let settings: Readonly<Record<string, unknown>>;
   try {
     settings = readJsonObject(path);
   } catch (error) {
-    throw badArguments(`--${CLIENT_CONFIG}: ${errorText(error)}`);
+    throw badArguments(`${origin}: ${errorText(error)}`);
   }
-  return Object.entries(settings).map(([name, value]) => {
-    if (!KEYS.includes(name)) {
-      throw badArguments(`${path}: unknown key ${goQuote(name)}; the keys are ${KEYS.join(", ")}`);
-    }
-    const items: unknown[] = name === "endpoints" && Array.isArray(value) ? value : [value];
-    if (items.length === 0 || !items.every((item) => typeof item === "string" && item !== "")) {
-      const kind = name === "endpoints" ? "a list of addresses" : "a string";
-      throw badArguments(`${path}: ${name} must be ${kind}, and not empty`);
-    }
-    return [name, items.join()];
-  });
+  return new Map(Object.entries(settings).map(([name, to]) => [name, textOf(path, name, to)]));
+}
+
+function textOf(path: string, name: string, value: unknown): string {
+  if (!KEYS.includes(name)) {
+    throw badArguments(`${path}: unknown key ${goQuote(name)}; the keys are ${KEYS.join(", ")}`);
+  }
+  if (SWITCHES.includes(name)) {
+    if (typeof value === "boolean") return String(value);
+    throw badArguments(`${path}: ${name} must be true or false`);
+  }
+  const items: unknown[] = name === "endpoints" && Array.isArray(value) ? value : [value];
+  if (items.length === 0 || !items.every((item) => typeof item === "string" && item !== "")) {
+    const kind = name === "endpoints" ? "a list of addresses" : "a string";
+    throw badArguments(`${path}: ${name} must be ${kind}, and not empty`);
+  }
+  return PATHS.includes(name) ? resolve(dirname(path), items.join()) : items.join();
+}
+
+/** The content of a client file with these settings. */
+export function settingsObject(settings: Settings): Record<string, string | string[] | boolean> {
+  const memberOf = (name: string, text: string) => {
+    if (name === "endpoints") return text.split(",").map((endpoint) => endpoint.trim());
+    return SWITCHES.includes(name) ? text === "true" : text;
+  };
+  return Object.fromEntries([...settings].map(([name, text]) => [name, memberOf(name, text)]));
 }

@@ -7,6 +7,9 @@ import { type FlagParse, type ParsedWords, parseFlags } from "./flag-parser.ts";
 
 /** For the error of an unknown flag, a line with the flags that have similar names; otherwise empty. */
 export function flagHint(flags: Flags, error: string): string {
+  const isForFormat = /^unknown (?:flag: --(?:json|yaml|output|format)$|shorthand flag: 'o')/;
+  if (isForFormat.test(error) && flags["write-out"] !== undefined)
+    return `Did you mean -w ${error.includes("yaml") ? "yaml" : "json"}?\n`;
   const typed = /^unknown flag: --(.*)$/.exec(error)?.[1];
   const close = typed === undefined ? [] : closeNames(Object.keys(flags), typed);
   return close.length === 0

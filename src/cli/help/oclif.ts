@@ -42,6 +42,16 @@ export async function oclifHelp(words: readonly string[]): Promise<string> {
   return help.text(words.join(":"));
 }
 
+/** The flags in the help of the command that a command line begins with. */
+export async function describedFlags(
+  words: readonly string[],
+): Promise<{ readonly name: string; readonly summary?: string }[]> {
+  const config = await loadConfig();
+  const ids = words.map((_, at) => words.slice(0, at + 1).join(":"));
+  const command = ids.map((id) => config.findCommand(id)).findLast((found) => found !== undefined);
+  return Object.values(command?.flags ?? {});
+}
+
 /** Returns the text instead of printing it, and lists commands by their `group`. */
 class GroupedHelp extends Help {
   #text = "";

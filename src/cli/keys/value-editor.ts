@@ -11,6 +11,9 @@ import { decodeBytes } from "../../base/byte-text.ts";
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import { errorText } from "../../base/error-text.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
+import { isJson } from "../values/value-lines.ts";
+
+export const BROKEN_JSON = "The value is no longer valid JSON.";
 
 const NEWLINE = 0x0a;
 const RETURN = 0x0d;
@@ -22,6 +25,8 @@ export interface Editing {
   /** Undefined for a new key. */
   readonly before: KeyValue | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Whether to write a value that is no longer JSON. */
+  readonly acceptsBrokenJson: () => boolean;
   /** Runs a transaction, and tells whether its condition held. */
   readonly write: (request: Parameters<typeof KVService.txn.request.encode>[0]) => Promise<boolean>;
 }
@@ -31,7 +36,8 @@ export interface Editing {
  * whether there was anything to write.
  * @throws {Error} if the editor or the write fails; edits are kept in a file, which it names
  */
-export async function editValue({ key, before, environment, write }: Editing): Promise<boolean> {
+export async function editValue(editing: Editing): Promise<boolean> {
+  const { key, before, environment, write, acceptsBrokenJson } = editing;
   const old = before?.value ?? EMPTY_BYTES;
   const folder = mkdtempSync(join(tmpdir(), "etcdx-edit-"));
   const file = join(folder, `value${/^\s*[[{]/.test(decodeBytes(old)) ? ".json" : ".txt"}`);
@@ -42,6 +48,8 @@ export async function editValue({ key, before, environment, write }: Editing): P
     const value = withoutAdditions(readFileSync(file), old);
     if (equalBytes(value, old)) return false;
     isKept = true;
+    if (isJson(decodeBytes(old)) && !isJson(decodeBytes(value)) && !acceptsBrokenJson())
+      throw new Error("not saved: the value is no longer valid JSON");
     if (!(await write(writing(key, value, before)))) {
       throw new Error("not saved: the key was changed by another client");
     }

@@ -2,7 +2,7 @@
 
 import type { Call } from "../command.ts";
 
-const CODES = { red: 31, green: 32, yellow: 33 } as const;
+const CODES = { red: 31, green: 32, yellow: 33, cyan: 36 } as const;
 export type Colour = keyof typeof CODES;
 
 /** The text in a colour, unless the terminal has none or the user wants none. */

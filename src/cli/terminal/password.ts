@@ -5,7 +5,7 @@ import { badArguments } from "../failures/exit-code.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** Prompts for a password, without surrounding white space and without echo. */
-export function askPassword(terminal: Terminal, prompt: string): string {
+export function askPassword(terminal: Pick<Terminal, "out" | "line">, prompt: string): string {
   terminal.out(prompt);
   const line = terminal.line(true) ?? "";
   terminal.out("\n");

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ClientOptions } from "../../client/index.ts";
+import { GrpcCode } from "../../api/rpc-errors.ts";
+import { type ClientOptions, RpcError } from "../../client/index.ts";
 import { tellAdvice, tellCause } from "../failures/advice.ts";
 import { diagnose } from "../failures/diagnosis.ts";
+import { endpointProblems } from "../failures/endpoint-problem.ts";
 import type { Spinner } from "./spinner.ts";
 import type { Terminal } from "./terminal.ts";
 
@@ -13,14 +15,17 @@ const DIAGNOSIS_MS = 500;
 /** Without a clear answer the time doubles, at most this often. */
 const ROUNDS_MAX = 4;
 
+type GiveUp = (error: RpcError) => void;
+
 /**
  * Shows a person that a command waits for its server, and why. It counts calls, since several may
- * wait at once; the command itself is not affected.
+ * wait at once. They end early only if no endpoint can work with these settings.
  */
 export class Waiting {
   readonly #terminal: Terminal;
   readonly #options: ClientOptions;
-  #count = 0;
+  /** Ends each call that has waited for long. */
+  readonly #late = new Set<GiveUp>();
   #spinner: Spinner | undefined;
 
   constructor(terminal: Terminal, options: ClientOptions) {
@@ -29,28 +34,39 @@ export class Waiting {
   }
 
   /** A call begins; call the returned function at its end. */
-  readonly begin = (): (() => void) => {
-    let isLong = false;
+  readonly begin = (giveUp: GiveUp): (() => void) => {
     const timer = setTimeout(() => {
-      isLong = true;
-      this.#count++;
-      if (this.#count === 1) void this.#show();
+      this.#late.add(giveUp);
+      if (this.#late.size === 1) void this.#show();
     }, SPINNER_MS);
     return () => {
       clearTimeout(timer);
-      if (isLong) this.#count--;
-      if (this.#count === 0) this.#hide();
+      this.#late.delete(giveUp);
+      if (this.#late.size === 0) this.#hide();
     };
   };
 
+  async #endHopelessCalls(): Promise<void> {
+    const problems = await endpointProblems(this.#options);
+    if (!problems.every((problem) => problem?.isFinal)) return;
+    const advice = [...new Set(problems.map((problem) => problem?.advice))].join("; ");
+    // With the code of a timeout, each command ends with the exit code that waiting would give.
+    const error = Object.assign(new RpcError(GrpcCode.deadlineExceeded, ""), {
+      message: advice,
+      details: advice,
+    });
+    for (const giveUp of this.#late) giveUp(error);
+  }
+
   async #show(): Promise<void> {
+    void this.#endHopelessCalls();
     const first = diagnose(this.#options, DIAGNOSIS_MS);
     const { startSpinner } = await import("./spinner.ts");
-    if (this.#count === 0) return;
+    if (this.#late.size === 0) return;
     const endpoints = this.#options.endpoints.join(", ");
     this.#spinner ??= startSpinner(this.#terminal, `waiting for ${endpoints}`);
     let diagnosis = await first;
-    for (let round = 1; this.#count > 0 && diagnosis.advice !== undefined; round++) {
+    for (let round = 1; this.#late.size > 0 && diagnosis.advice !== undefined; round++) {
       this.#hide();
       (diagnosis.isCertain ? tellCause : tellAdvice)(this.#terminal, diagnosis.advice);
       this.#spinner = startSpinner(this.#terminal, "trying again");

@@ -3,8 +3,9 @@
 import { parseExactJson } from "../../base/exact-json.ts";
 import type { Call } from "../command.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
-import { type Format, isFormat } from "../print/printer.ts";
+import type { Format } from "../print/printer.ts";
 import { drawTable } from "../print/table.ts";
+import { isInteractive } from "../terminal/interactive.ts";
 
 /** One answer of the offline program, in all output formats. */
 export interface Report {
@@ -17,18 +18,13 @@ export interface Report {
   readonly json: string;
 }
 
-/** The requested format; an unknown one ends the command. */
-export function reportFormat({ values, program }: Call): Format {
-  const name = values.text("write-out");
-  if (isFormat(name, program.isExact === true)) return name;
-  throw new CommandFailure(ExitCode.badFeature, "unsupported output format");
-}
-
-export async function printReport(
-  { terminal }: Call,
-  format: Format,
-  report: Report,
-): Promise<void> {
+export async function printReport(call: Call, format: Format, report: Report): Promise<void> {
+  const { terminal } = call;
+  if (isInteractive(call)) {
+    const width = Math.max(...report.titles.map(({ length }) => length));
+    const lines = report.titles.map((title, at) => `${title.padEnd(width)}  ${report.cells[at]}\n`);
+    return terminal.out(lines.join(""));
+  }
   switch (format) {
     case "simple":
       return terminal.out(`${report.cells.join(", ")}\n`);

@@ -3,7 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { commandDeadline, openSession, printAnswer, withClient } from "../../cli/connect.ts";
+import { openTimedSession, printAnswer, withClient } from "../../cli/connect.ts";
 import { deletion, RANGE_WARNING_MS } from "../../cli/ctl/kv-requests.ts";
 import { ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../cli/flags/flag.ts";
@@ -40,8 +40,8 @@ async function run(call: Call): Promise<number> {
     call.terminal.error(warning);
     await delay(RANGE_WARNING_MS);
   }
-  const deadlineMs = commandDeadline(call.values);
-  const session = await openSession(call);
+  const session = await openTimedSession(call);
+  const { deadlineMs } = session;
   const response = await withClient(session.options, (client) =>
     client.call(KVService.deleteRange, request, { deadlineMs }),
   );

@@ -11,7 +11,9 @@ import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { Records } from "../../cli/keys/records.ts";
-import { type Editing, editValue } from "../../cli/keys/value-editor.ts";
+import { BROKEN_JSON, type Editing, editValue } from "../../cli/keys/value-editor.ts";
+import { isConfirmed } from "../../cli/terminal/confirmation.ts";
+import { isInteractive } from "../../cli/terminal/interactive.ts";
 
 export const edit = command({
   words: ["edit"],
@@ -31,13 +33,13 @@ export const edit = command({
 
 /** Opens a value in the user's editor, and writes it unless it was changed meanwhile. */
 async function run(call: Call): Promise<number> {
-  const { positional, values, environment } = call;
+  const { positional, values, environment, terminal } = call;
   const [word] = positional;
   if (word === undefined || positional.length > 1) {
     throw badArguments("edit command needs one key as its argument");
   }
   const key = encodeText(word);
-  const { options, format } = await openSession(call);
+  const { options, format, context } = await openSession(call);
   const records = await Records.open(call, format);
   const tell = (changed: boolean): number => {
     records.write(
@@ -63,8 +65,13 @@ async function run(call: Call): Promise<number> {
       const deadline = { deadlineMs: commandDeadline(values) };
       return (await client.call(KVService.txn, request, deadline)).succeeded;
     });
+  const acceptsBrokenJson = (): boolean => {
+    if (isInteractive(call)) return isConfirmed(terminal, context, `${BROKEN_JSON} Save it?`);
+    terminal.error(`Warning: ${BROKEN_JSON}\n`);
+    return true;
+  };
   try {
-    return tell(await editValue({ key, before, environment, write }));
+    return tell(await editValue({ key, before, environment, write, acceptsBrokenJson }));
   } catch (cause) {
     if (cause instanceof CommandFailure) throw cause;
     throw new CommandFailure(ExitCode.error, errorText(cause), { cause });

@@ -17,6 +17,12 @@ import { check } from "./check/index.ts";
 import { checkPerf } from "./check/perf.ts";
 import { compaction } from "./compaction.ts";
 import { completion } from "./completion.ts";
+import { contextAdd } from "./context/add.ts";
+import { context } from "./context/index.ts";
+import { contextList } from "./context/list.ts";
+import { contextRemove } from "./context/remove.ts";
+import { contextShow } from "./context/show.ts";
+import { contextUse } from "./context/use.ts";
 import { defrag } from "./defrag.ts";
 import { del } from "./del.ts";
 import { diff } from "./diff.ts";
@@ -33,6 +39,7 @@ import { endpointHealth } from "./endpoint/health.ts";
 import { endpoint } from "./endpoint/index.ts";
 import { endpointStatus } from "./endpoint/status.ts";
 import { get } from "./get.ts";
+import { grep } from "./grep.ts";
 import { help } from "./help.ts";
 import { history } from "./history.ts";
 import { leaseGrant } from "./lease/grant.ts";
@@ -87,6 +94,7 @@ const commands: readonly Command[] = [
   ls,
   tree,
   du,
+  grep,
   edit,
   dump,
   load,
@@ -148,6 +156,12 @@ const commands: readonly Command[] = [
   checkPerf,
   checkDatascale,
   completion,
+  context,
+  contextAdd,
+  contextList,
+  contextShow,
+  contextUse,
+  contextRemove,
   downgrade,
   downgradeValidate,
   downgradeEnable,

@@ -2,7 +2,7 @@
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { commandDeadline, openSession, printAnswer, withClient } from "../../cli/connect.ts";
+import { openTimedSession, printAnswer, withClient } from "../../cli/connect.ts";
 import { putRequest } from "../../cli/ctl/kv-requests.ts";
 import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, textFlag } from "../../cli/flags/flag.ts";
@@ -41,8 +41,8 @@ A value that begins with a dash is parsed as a flag, unless "--" comes before it
 
 async function run(call: Call): Promise<number> {
   const request = putRequest(call, () => readValue(call));
-  const deadlineMs = commandDeadline(call.values);
-  const session = await openSession(call);
+  const session = await openTimedSession(call);
+  const { deadlineMs } = session;
   const response = await withClient(session.options, (client) =>
     client.call(KVService.put, request, { deadlineMs }),
   );

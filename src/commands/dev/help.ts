@@ -10,7 +10,7 @@ export const devHelp: CommandHelp = {
   description:
     "On a terminal it opens top, where x kills or restarts the selected member. Otherwise it " +
     "prints the endpoints and runs until it receives a signal.\n\n" +
-    'Run ". DIRECTORY/env" to point other commands at the cluster, or pass them --client-config=DIRECTORY/client.json. Files of another origin in DIRECTORY are ' +
+    'Run ". DIRECTORY/env" to point other commands at the cluster, or pass them --client-config=DIRECTORY/client.json, which "etcdx ctl context add" can save. Files of another origin in DIRECTORY are ' +
     "never overwritten, and ETCD_* environment variables are ignored.",
   usage: ["dev [DIRECTORY] [flags]"],
   examples: ["etcdx dev --sample", "etcdx dev ./cluster --port=4000"],

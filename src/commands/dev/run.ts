@@ -14,6 +14,7 @@ import { processTerminal } from "../../cli/terminal/terminal.ts";
 import { Client } from "../../client/index.ts";
 import { isReusable } from "../../platform/tls/reusable.ts";
 import type { Banner } from "../../top/run.ts";
+import { CLIENT_FILE } from "../init/client-file.ts";
 import { claimFolder, writeClientFiles } from "./dev-folder.ts";
 import { DevMember } from "./dev-member.ts";
 import { devHelp } from "./help.ts";
@@ -86,6 +87,8 @@ async function runCluster(
     const client = { endpoints, tls: { authorities } };
     const connect = `. ${shellWord(writeClientFiles(folder, endpoints, authorities))}`;
     terminal.out(`for other programs:  ${connect}\n`);
+    const save = `etcdx ctl context add dev --client-config=${shellWord(join(folder, CLIENT_FILE))}`;
+    if (terminal.outIsTerminal()) terminal.out(`to save it as a context:  ${save}\n`);
     sample = new SampleLoad(client);
     if (hasSample) sample.start();
     if (!terminal.outIsTerminal() || !terminal.inIsTerminal()) return await stop.received;
@@ -96,7 +99,7 @@ async function runCluster(
       allowsChanges: true,
       hasMouse: true,
       out: terminal.out,
-      banner: bannerOf(connect, sample),
+      banner: { ...bannerOf(connect, sample), more: save },
       power: (name) => powerOf(members.find((member) => member.name === name)),
     });
   } catch (error) {

@@ -17,11 +17,11 @@ const SUBCOMMANDS = initHelp.flatMap(({ id }) => id.split(":").slice(1));
 /** Runs `etcdx init`, and returns the exit code. */
 export async function runInit(
   words: readonly string[],
-  terminal: Pick<Terminal, "out" | "error">,
+  terminal: Pick<Terminal, "out" | "error"> & Partial<Pick<Terminal, "outIsTerminal">>,
   nowMs: number = Date.now(),
 ): Promise<number> {
   try {
-    terminal.out(await perform(parse(words), nowMs));
+    terminal.out(await perform(parse(words), nowMs, terminal.outIsTerminal?.() === true));
     return 0;
   } catch (error) {
     terminal.error(`Error: ${errorText(error)}\n`);
@@ -49,7 +49,11 @@ function parse(words: readonly string[]) {
 }
 
 /** Returns the text to print. */
-async function perform(call: ReturnType<typeof parse>, nowMs: number): Promise<string> {
+async function perform(
+  call: ReturnType<typeof parse>,
+  nowMs: number,
+  isSeen: boolean,
+): Promise<string> {
   const { path, dir, days, operands } = call;
   if (call.values.bool("help")) return (await import("../../cli/help/oclif.ts")).oclifHelp(path);
   const issue = { nowMs, days };
@@ -68,7 +72,7 @@ async function perform(call: ReturnType<typeof parse>, nowMs: number): Promise<s
       }),
       environment: file === undefined ? undefined : environmentText(readTextFile(file)),
     });
-    return steps.createdText(created, expiry);
+    return steps.createdText(created, expiry) + (isSeen ? steps.contextText(created) : "");
   }
   const [operand = ""] = operands;
   const count = subcommand === "finish" ? 0 : 1;

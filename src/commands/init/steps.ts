@@ -132,6 +132,11 @@ ${reads}${backups}
 `;
 }
 
+export function contextText(cluster: ClusterDirectory): string {
+  const file = pathIn(cluster, ADMIN, CLIENT_FILE);
+  return `Once it runs, save it under a name: etcdx ctl context add NAME --client-config=${file}\n`;
+}
+
 export function addedMemberText(cluster: ClusterDirectory, member: Member): string {
   const others = cluster.members.filter(({ name }) => name !== member.name);
   const steps = numbered([

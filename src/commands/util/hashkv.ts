@@ -4,10 +4,11 @@ import { join } from "node:path";
 import { type Call, command } from "../../cli/command.ts";
 import { ExitCode } from "../../cli/failures/exit-code.ts";
 import { int64Flag, textFlag } from "../../cli/flags/flag.ts";
+import { outputFormat } from "../../cli/flags/output-format.ts";
 import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { databaseOptions, inCompatMode } from "../../cli/util/database.ts";
 import { reading } from "../../cli/util/reading.ts";
-import { printReport, reportFormat } from "../../cli/util/report.ts";
+import { printReport } from "../../cli/util/report.ts";
 import { databaseHashKv, findOwnStore } from "../../offline/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 
@@ -35,7 +36,7 @@ export const hashKv = command({
 async function run(call: Call): Promise<number> {
   const dataDir = call.values.ownText("data-dir");
   const [path = join(dataDir, "member/snap/db")] = inCompatMode(call, dataDir === "" ? 1 : 0);
-  const format = reportFormat(call);
+  const format = outputFormat(call);
   const revision = call.values.bigint("rev");
   const file = findOwnStore(databaseOptions(call, path, new NodeDisk())) ?? path;
   // After a compaction, a separate pass determines the remaining rows.

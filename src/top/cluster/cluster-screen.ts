@@ -20,7 +20,7 @@ import type { Hint, Screen } from "../screen.ts";
 import { BACK, type Key, OPEN } from "../terminal/keys.ts";
 import { countText, fitLeft, fitRight, spanText, timeText, widthOf } from "../text.ts";
 import { chart } from "./chart.ts";
-import { adviceFor, adviceRows } from "./member-advice.ts";
+import { adviceFor, adviceRows, problemsOf } from "./member-advice.ts";
 import { memberDetails } from "./member-details.ts";
 import { MemberTable, type TableView } from "./member-table.ts";
 
@@ -85,7 +85,11 @@ export class ClusterScreen implements Screen {
 
   get #advice(): Finding | undefined {
     const chosen = this.#state.members[this.#cursor.at];
-    return chosen && adviceFor(chosen, this.#state);
+    if (chosen === undefined) return undefined;
+    // The list of members also tells what is wrong with another one.
+    return (
+      adviceFor(chosen, this.#state) ?? (this.#isOpen ? undefined : problemsOf(this.#state)[0])
+    );
   }
 
   hints(): readonly Hint[] {
@@ -132,7 +136,7 @@ export class ClusterScreen implements Screen {
       const remedy = this.#advice?.remedy;
       const next = remedy ? adviceRows(remedy.text, remedy.command, size.columns) : [];
       const advice = [...this.#adviceRows(size.columns, gap), ...next];
-      const details = [...gap, ...memberDetails(chosen, this.#state, nowMs)];
+      const details = [...gap, ...memberDetails(chosen, this.#state, nowMs, size.columns)];
       return [...details.slice(0, Math.max(size.rows - advice.length, 1)), ...advice];
     }
     const isWide = size.columns >= BESIDE_COLUMNS && size.rows >= TALL_ROWS;
@@ -149,13 +153,16 @@ export class ClusterScreen implements Screen {
 
   #adviceRows(columns: number, gap: readonly Row[]): Row[] {
     const found = this.#advice;
-    return found ? [...gap, ...adviceRows(found.advice, found.command, columns)] : [];
+    if (found === undefined) return [];
+    const { member, advice, command } = found;
+    const isOwn = !member || member.id === this.#state.members[this.#cursor.at]?.id.toString(16);
+    return [...gap, ...adviceRows(isOwn ? advice : `${member.name}: ${advice}`, command, columns)];
   }
 
   /** Members and events, the chosen member beside them, and charts below. */
   #besides(chosen: MemberState, { columns, rows }: Size, nowMs: number): Row[] {
     const width = Math.max(Math.floor(columns / 2), TABLE_COLUMNS);
-    const details = memberDetails(chosen, this.#state, nowMs);
+    const details = memberDetails(chosen, this.#state, nowMs, columns - width - 1);
     const room = Math.floor((rows - details.length - 2) / CHARTS.length) - 2;
     const charts = this.#charts(columns, Math.min(room, TALL_CHART_HEIGHT_MAX), true);
     const height = rows - charts.length - 2;

@@ -15,8 +15,10 @@ import {
   countText,
   escapeForTerminal,
   fitLeft,
+  fitUrl,
   millisecondsText,
   spanText,
+  widthOf,
 } from "../text.ts";
 import { redirectReasonOf } from "./member-advice.ts";
 
@@ -25,7 +27,12 @@ const OWNERS_SHOWN = 3;
 const PREFIXES_SHOWN = 3;
 
 /** Everything known about one member, one fact per row. */
-export function memberDetails(member: MemberState, state: ClusterState, nowMs: number): Row[] {
+export function memberDetails(
+  member: MemberState,
+  state: ClusterState,
+  nowMs: number,
+  columns: number,
+): Row[] {
   const { status } = member;
   const { disk, memory, lastBackupMs, release, prefixes = [] } = member.measured?.metrics ?? {};
   const isUseCounted = member.measured?.metrics.isEtcdx === true;
@@ -70,12 +77,15 @@ export function memberDetails(member: MemberState, state: ClusterState, nowMs: n
   ];
   return [
     row(` MEMBER ${member.name}`, { bold: true }),
-    ...facts.flatMap(([label, text]) =>
-      text === undefined
-        ? []
-        : [[{ text: ` ${fitLeft(label, LABEL_WIDTH)}`, dimColor: true }, { text }]],
-    ),
+    ...facts.flatMap(([label, text]) => (text === undefined ? [] : factRows(label, text, columns))),
   ];
+}
+
+/** URLs that do not fit beside their label get rows of their own, since a cut port reads as another. */
+function factRows(label: string, text: string, columns: number): Row[] {
+  const head = { text: ` ${fitLeft(label, LABEL_WIDTH)}`, dimColor: true };
+  if (!label.endsWith("URLs") || widthOf(head.text + text) <= columns) return [[head, { text }]];
+  return [[head], ...text.split(" ").map((url) => row(`   ${fitUrl(url, columns - 3)}`))];
 }
 
 function memoryText(owners: Metrics["memory"] = []): string | undefined {

@@ -17,6 +17,7 @@ import {
   escapeForTerminal,
   fitLeft,
   fitRight,
+  fitUrl,
   millisecondsText,
   spanText,
   widthOf,
@@ -39,6 +40,7 @@ interface Column {
 
 const MARK_WIDTH = 3;
 const GAP = 2;
+const ADDRESS_WIDTH = 30;
 const NAME_WIDTH = 10;
 const NAME_WIDTH_MAX = 32;
 
@@ -128,8 +130,8 @@ const memberId: Column = {
 };
 const address: Column = {
   title: "ADDRESS",
-  width: 30,
-  cell: ({ urls }) => ({ text: escapeForTerminal(urls.join(" ")) }),
+  width: ADDRESS_WIDTH,
+  cell: ({ urls }) => ({ text: fitUrl(escapeForTerminal(urls[0] ?? ""), ADDRESS_WIDTH) }),
 };
 
 const NARROW: readonly Column[] = [role, answer, behind, quotaShort, alarms];

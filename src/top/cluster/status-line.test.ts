@@ -248,7 +248,9 @@ test.each([
   state.measured(idOf(3), parseMetrics(page), START_MS);
   expect(statusLine(state).word).toBe(word);
   expect(clusterJson(state)).toMatchObject({ members: [{}, {}, { redirectReason }] });
-  const details = JSON.stringify(state.members.map((each) => memberDetails(each, state, START_MS)));
+  const details = JSON.stringify(
+    state.members.map((each) => memberDetails(each, state, START_MS, 80)),
+  );
   expect(details.includes("redirected: the leader does not receive its messages")).toBe(
     value === 1,
   );

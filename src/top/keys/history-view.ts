@@ -9,6 +9,7 @@ import { oldestRevision } from "../../cli/keys/past.ts";
 import { isLockKey, restoreKey } from "../../cli/keys/restore-key.ts";
 import { RevisionTimes } from "../../cli/keys/revision-times.ts";
 import { changesAfter, type KeyVersion, keyVersions } from "../../cli/keys/versions.ts";
+import { valueDifference } from "../../cli/values/value-difference.ts";
 import type { Client } from "../../client/index.ts";
 import { type Access, callOptions, type KeyRange } from "../access.ts";
 import type { Change } from "../changes.ts";
@@ -17,8 +18,8 @@ import { type Row, row, type Size, type Span, sideBySide } from "../row.ts";
 import type { Hint } from "../screen.ts";
 import type { Key } from "../terminal/keys.ts";
 import { bytesText, countText, escapeForTerminal, fitLeft, fitRight } from "../text.ts";
-import { differenceRows } from "./value-difference.ts";
-import { isSecret } from "./value-view.ts";
+import { differenceRows } from "./value-text.ts";
+import { FOLDED, type Omittable, omittableOf, viewAfter, viewHints } from "./view-keys.ts";
 
 /** Further versions are the oldest ones, and left out. */
 const VERSIONS_MAX = 1000;
@@ -30,6 +31,11 @@ const LIST_WIDTH = 34;
 /** What the time of a version needs more. */
 const TIME_WIDTH = 13;
 const REVISION_WIDTH = 11;
+/** The keys that scroll a difference by half its height, with their directions. */
+const SCROLLING: ReadonlyMap<Key, number> = new Map([
+  ["J", 1],
+  ["K", -1],
+]);
 
 /** A version without its value, which is read when it is chosen. */
 interface Version extends Omit<KeyVersion, "value"> {
@@ -42,6 +48,7 @@ interface Values {
   readonly of: Version;
   readonly before: Uint8Array | undefined;
   readonly after: Uint8Array | undefined;
+  readonly omittable?: Omittable;
   readonly problem?: string;
 }
 
@@ -53,7 +60,9 @@ export class HistoryView {
   #versions: readonly Version[] = [];
   #oldest = 0;
   #note = "reading";
-  #isRevealed = false;
+  #view = FOLDED;
+  /** The first visible row of the difference, and the number of rows that do not fit. */
+  #scroll = { first: 0, overflow: 0, height: 1 };
   #reading: Version | undefined;
   #values: Values | undefined;
   #drawn: { readonly of: Values; readonly width: number; readonly rows: Row[] } | undefined;
@@ -107,14 +116,29 @@ export class HistoryView {
   }
 
   press(key: Key): void {
-    if (key === "x") this.#isRevealed = !this.#isRevealed;
-    else this.#cursor.press(key, this.#versions.length);
+    const view = viewAfter(this.#view, key);
+    const { first, overflow, height } = this.#scroll;
+    const direction = SCROLLING.get(key);
+    if (view !== undefined) {
+      this.#view = view;
+      this.#drawn = undefined;
+    } else if (direction === undefined) this.#cursor.press(key, this.#versions.length);
+    else
+      this.#scroll.first = Math.max(
+        Math.min(first + direction * Math.ceil(height / 2), overflow),
+        0,
+      );
   }
 
   hints(): readonly Hint[] {
-    const chosen = this.#chosen;
-    if (chosen === undefined || !isSecret(chosen.key)) return [];
-    return [["x", this.#isRevealed ? "hide" : "show"]];
+    const scrolling: Hint[] = [
+      ["J", "scroll down"],
+      ["K", "up"],
+    ];
+    return [
+      ...(this.#scroll.overflow > 0 ? scrolling : []),
+      ...viewHints(this.#view, this.#values?.omittable),
+    ];
   }
 
   changeHints(): readonly Hint[] {
@@ -172,7 +196,7 @@ export class HistoryView {
       const facts = this.#isFolder ? this.#changeSpans(version) : [{ text: factsOf(version) }];
       return [{ text: time }, ...facts];
     });
-    const right = this.#difference(chosen, columns - width - 2).slice(0, height);
+    const right = this.#inSight(this.#difference(chosen, columns - width - 2), height);
     const compacted = `; revisions before ${countText(this.#oldest)} were compacted`;
     return [
       title,
@@ -199,8 +223,17 @@ export class HistoryView {
     ];
   }
 
+  /** The rows at the scroll position; the last one tells if more follow. */
+  #inSight(rows: readonly Row[], height: number): Row[] {
+    const overflow = Math.max(rows.length - height, 0);
+    const first = Math.min(this.#scroll.first, overflow);
+    this.#scroll = { first, overflow, height };
+    const seen = rows.slice(first, first + height);
+    const more = row(`@ ${countText(overflow - first + 1)} more rows`, { color: "cyan" });
+    return first < overflow ? seen.with(-1, more) : seen;
+  }
+
   #difference(version: Version, width: number): readonly Row[] {
-    if (isSecret(version.key) && !this.#isRevealed) return [row("hidden, press x to show it")];
     if (this.#values?.of !== version) {
       if (this.#reading !== version) void this.#readValues(version);
       return [row("reading", { dimColor: true })];
@@ -208,7 +241,8 @@ export class HistoryView {
     const { before, after, problem } = this.#values;
     if (problem !== undefined) return [row(problem)];
     if (this.#drawn?.of !== this.#values || this.#drawn.width !== width) {
-      this.#drawn = { of: this.#values, width, rows: differenceRows(before, after, width) };
+      const lines = valueDifference({ key: version.key, before, after }, this.#view);
+      this.#drawn = { of: this.#values, width, rows: differenceRows(lines, width) };
     }
     return this.#drawn.rows;
   }
@@ -220,7 +254,8 @@ export class HistoryView {
       const { key, revision } = of;
       const isFirst = revision <= this.#oldest;
       const before = isFirst ? undefined : (await this.#versionAt(key, revision - 1))?.value;
-      values = { of, before, after: (await this.#versionAt(key, revision))?.value };
+      const after = (await this.#versionAt(key, revision))?.value;
+      values = { of, before, after, omittable: omittableOf(key, after ?? before) };
     } catch (error) {
       values = { of, before: undefined, after: undefined, problem: failureText(error) };
     }

@@ -85,7 +85,7 @@ export class KeysScreen implements Screen {
     if (this.#value !== undefined && !BACK.includes(key)) return this.#value.press(key);
     if (BACK.includes(key)) this.#back(list);
     else if (OPEN.includes(key)) this.#enter(list);
-    else if (key === "x" || key === "v") this.#preview?.press(key);
+    else if (key === "x" || key === "m" || key === "v") this.#preview?.press(key);
     else list.press(key);
   }
 

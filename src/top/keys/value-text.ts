@@ -3,42 +3,20 @@
 import { type ByteText, decodeBytes } from "../../base/byte-text.ts";
 import { decodeKubernetes, isStoredByKubernetes } from "../../cli/kubernetes/decode.ts";
 import { yamlText } from "../../cli/print/yaml-text.ts";
-import { type Row, row, type Span } from "../row.ts";
-import { escapeForTerminal, isReadable, widthOf } from "../text.ts";
+import type { DifferenceLine } from "../../cli/values/value-difference.ts";
+import { type Form, storedLines } from "../../cli/values/value-lines.ts";
+import { plain, type Row, row, type Span, type Style } from "../row.ts";
+import { escapeForTerminal, widthOf } from "../text.ts";
 import { colouredJson, colouredYaml } from "./value-colours.ts";
 
-/** The formats in which a value is shown. */
-export type Form = "text" | "JSON" | "Kubernetes" | "hex";
-
-const HEX_BYTES = 16;
 const TAB = "    ";
 
-/** The possible formats of a value, the most readable first. */
-export function formsOf(value: Uint8Array): readonly Form[] {
-  if (isStoredByKubernetes(value)) return ["Kubernetes", "hex"];
-  const text = decodeBytes(value);
-  if (!isReadable(text)) return ["hex", "text"];
-  return isJson(text) ? ["JSON", "text", "hex"] : ["text", "hex"];
-}
+const shown = (line: ByteText): string => escapeForTerminal(line.replaceAll("\t", TAB));
 
-function isJson(text: string): boolean {
-  if (!/^\s*[[{]/.test(text)) return false;
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-/** The value as rows of a given width. */
-export function valueRows(value: Uint8Array, form: Form, width: number): Row[] {
-  const text = form === "JSON" ? indentJson(decodeBytes(value)) : valueText(value, form);
-  const lines = text.replace(/\r?\n$/, "").split(/\r?\n/);
+/** The lines of a value as rows of a given width. */
+export function valueRows(lines: readonly ByteText[], form: Form, width: number): Row[] {
   const coloured = COLOURED[form] ?? row;
-  return lines.flatMap((line) =>
-    wrap(coloured(escapeForTerminal(line.replaceAll("\t", TAB))), width),
-  );
+  return lines.flatMap((line) => wrap(coloured(shown(line)), width));
 }
 
 const COLOURED: Readonly<Partial<Record<Form, (line: string) => Row>>> = {
@@ -46,24 +24,25 @@ const COLOURED: Readonly<Partial<Record<Form, (line: string) => Row>>> = {
   Kubernetes: colouredYaml,
 };
 
-/** The value as text; JSON as it is stored. */
-export function valueText(value: Uint8Array, form: Form): ByteText {
-  if (form === "hex") return hexLines(value).join("\n");
-  // Unlike JSON, YAML shows texts of several lines as such.
-  const object = form === "Kubernetes" ? decodeKubernetes(value) : undefined;
-  return object === undefined ? decodeBytes(value) : yamlText(object);
+const STYLES: Readonly<Record<DifferenceLine["mark"], Style>> = {
+  "+": { color: "green" },
+  "-": { color: "red" },
+  " ": { dimColor: true },
+  "@": { color: "cyan" },
+};
+
+/** The lines of a difference as rows of a given width, each with its mark. */
+export function differenceRows(lines: readonly DifferenceLine[], width: number): Row[] {
+  return lines.flatMap(({ mark, text }) =>
+    wrap(row(shown(text)), width - 2).map((part) => row(`${mark} ${plain(part)}`, STYLES[mark])),
+  );
 }
 
-function hexLines(value: Uint8Array): string[] {
-  return Array.from({ length: Math.ceil(value.length / HEX_BYTES) }, (_, at) => {
-    const bytes = [...value.subarray(at * HEX_BYTES, (at + 1) * HEX_BYTES)];
-    const hex = bytes.map((byte) => byte.toString(16).padStart(2, "0")).join(" ");
-    const text = bytes.map((byte) =>
-      byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : ".",
-    );
-    const place = (at * HEX_BYTES).toString(16).padStart(6, "0");
-    return `${place}  ${hex.padEnd(HEX_BYTES * 3)} ${text.join("")}`;
-  });
+/** The whole value as text, to copy; JSON as it is stored. */
+export function valueText(value: Uint8Array, form: Form): ByteText {
+  if (form === "hex") return storedLines(value, form).join("\n");
+  const object = isStoredByKubernetes(value) ? decodeKubernetes(value) : undefined;
+  return object === undefined ? decodeBytes(value) : yamlText(object);
 }
 
 function wrap(spans: Row, width: number): Row[] {
@@ -85,25 +64,4 @@ function wrap(spans: Row, width: number): Row[] {
     if (part !== "") rows.at(-1)?.push({ text: part, ...style });
   }
   return rows;
-}
-
-/** Indents JSON without parsing its numbers, some of which JavaScript would change. */
-export function indentJson(text: string): string {
-  let out = "";
-  let depth = 0;
-  const tokens = text.match(/"(?:[^"\\]|\\.)*"|[[\]{},:]|[^\s[\]{},:"]+/g) ?? [];
-  const line = (): string => `\n${"  ".repeat(depth)}`;
-  for (const [at, token] of tokens.entries()) {
-    const next = tokens[at + 1] ?? "";
-    if (token === "{" || token === "[") {
-      depth++;
-      out += token + (next === "}" || next === "]" ? "" : line());
-    } else if (token === "}" || token === "]") {
-      depth--;
-      const before = tokens[at - 1];
-      out += (before === "{" || before === "[" ? "" : line()) + token;
-    } else if (token === ",") out += token + line();
-    else out += token === ":" ? ": " : token;
-  }
-  return out;
 }

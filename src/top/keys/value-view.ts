@@ -4,20 +4,16 @@ import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import type { ByteText } from "../../base/byte-text.ts";
 import { failureText } from "../../cli/failures/failure-text.ts";
+import { kubernetesLines } from "../../cli/values/kubernetes-view.ts";
+import { type Form, formsOf, storedLines } from "../../cli/values/value-lines.ts";
 import { type Access, callOptions } from "../access.ts";
 import { ListCursor } from "../list-cursor.ts";
 import { type Row, row, type Size } from "../row.ts";
 import type { Hint } from "../screen.ts";
 import type { Key } from "../terminal/keys.ts";
 import { bytesText, countText, escapeForTerminal } from "../text.ts";
-import { type Form, formsOf, valueRows, valueText } from "./value-text.ts";
-
-const SECRETS = Buffer.from("/registry/secrets/");
-
-/** Whether the value is hidden on the screen. */
-export function isSecret(key: Uint8Array): boolean {
-  return Buffer.from(key.subarray(0, SECRETS.length)).equals(SECRETS);
-}
+import { valueRows, valueText } from "./value-text.ts";
+import { FOLDED, type Omittable, omittableOf, viewAfter, viewHints } from "./view-keys.ts";
 
 /** One key with its value, which is read when the view is created. */
 export class ValueView {
@@ -26,7 +22,8 @@ export class ValueView {
   readonly #cursor = new ListCursor();
   #kv: KeyValue | undefined;
   #note = "reading";
-  #isRevealed = false;
+  #view = FOLDED;
+  #omittable: Omittable | undefined;
   #forms: readonly Form[] = [];
   #form = 0;
   #lines: { readonly width: number; readonly form: Form; readonly rows: Row[] } | undefined;
@@ -46,6 +43,7 @@ export class ValueView {
       this.#kv = kvs[0];
       this.#note = "the key does not exist any more";
       this.#forms = this.#kv === undefined ? [] : formsOf(this.#kv.value);
+      this.#omittable = omittableOf(this.key, this.#kv?.value);
       this.#lines = undefined;
     } catch (error) {
       this.#note = failureText(error);
@@ -61,12 +59,15 @@ export class ValueView {
   hints(): readonly Hint[] {
     const copy: Hint = ["y", "copy"];
     const form: Hint[] = this.#forms.length > 1 ? [["v", "other format"], copy] : [copy];
-    return isSecret(this.key) ? [["x", this.#isRevealed ? "hide" : "show"], ...form] : form;
+    return [...viewHints(this.#view, this.#omittable), ...form];
   }
 
   press(key: Key): void {
-    if (key === "x") this.#isRevealed = !this.#isRevealed;
-    else if (key === "v") this.#form = (this.#form + 1) % Math.max(this.#forms.length, 1);
+    const view = viewAfter(this.#view, key);
+    if (view !== undefined) {
+      this.#view = view;
+      this.#lines = undefined;
+    } else if (key === "v") this.#form = (this.#form + 1) % Math.max(this.#forms.length, 1);
     else this.#cursor.press(key, this.#lines?.rows.length ?? 0);
   }
 
@@ -80,7 +81,7 @@ export class ValueView {
       ` ${bytesText(kv.value.length)} as ${form}${this.#forms.length > 1 ? " (v: other)" : ""}, ` +
       `version ${countText(kv.version)}, revision ${countText(kv.modRevision)}${lease}`;
     const head = [title, row(facts, { dimColor: true })];
-    if (isSecret(this.key) && !this.#isRevealed)
+    if (this.#omittable?.isSecret && !this.#view.showsSecrets && form !== "Kubernetes")
       return [...head, row(" hidden, press x to show it")];
     const lines = this.#linesOf(kv.value, form, columns - 2);
     const height = Math.max(rows - head.length, 1);
@@ -93,7 +94,13 @@ export class ValueView {
 
   #linesOf(value: Uint8Array, form: Form, width: number): Row[] {
     if (this.#lines?.width !== width || this.#lines.form !== form) {
-      this.#lines = { width, form, rows: valueRows(value, form, width) };
+      const object =
+        form === "Kubernetes" ? kubernetesLines(this.key, value, this.#view) : undefined;
+      this.#lines = {
+        width,
+        form,
+        rows: valueRows(object ?? storedLines(value, form), form, width),
+      };
     }
     return this.#lines.rows;
   }

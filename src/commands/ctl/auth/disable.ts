@@ -2,7 +2,7 @@
 
 import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { commandDeadline, openSession, withClient } from "../../../cli/connect.ts";
+import { openTimedSession, withClient } from "../../../cli/connect.ts";
 import { refuseArguments } from "../../../cli/ctl/auth.ts";
 import { ExitCode } from "../../../cli/failures/exit-code.ts";
 
@@ -16,8 +16,7 @@ export const authDisable = command({
 
 async function run(call: Call): Promise<number> {
   refuseArguments(call, "disable");
-  const deadlineMs = commandDeadline(call.values);
-  const { options } = await openSession(call);
+  const { options, deadlineMs } = await openTimedSession(call);
   await withClient(options, (client) => client.call(AuthService.authDisable, {}, { deadlineMs }));
   call.terminal.out("Authentication Disabled\n");
   return ExitCode.success;

@@ -3,7 +3,7 @@
 import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../../api/rpc-errors.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { commandDeadline, openSession, withClient } from "../../../cli/connect.ts";
+import { openTimedSession, withClient } from "../../../cli/connect.ts";
 import { refuseArguments } from "../../../cli/ctl/auth.ts";
 import { ExitCode } from "../../../cli/failures/exit-code.ts";
 import { type Client, RpcError } from "../../../client/index.ts";
@@ -18,8 +18,7 @@ export const authEnable = command({
 
 async function run(call: Call): Promise<number> {
   refuseArguments(call, "enable");
-  const deadlineMs = commandDeadline(call.values);
-  const { options } = await openSession(call);
+  const { options, deadlineMs } = await openTimedSession(call);
   await withClient(options, (client) => enable(client, deadlineMs));
   call.terminal.out("Authentication Enabled\n");
   return ExitCode.success;

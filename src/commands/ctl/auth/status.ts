@@ -2,7 +2,7 @@
 
 import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { commandDeadline, openSession, printAnswer, withClient } from "../../../cli/connect.ts";
+import { openTimedSession, printAnswer, withClient } from "../../../cli/connect.ts";
 import { refuseArguments } from "../../../cli/ctl/auth.ts";
 import { ExitCode } from "../../../cli/failures/exit-code.ts";
 
@@ -16,8 +16,7 @@ export const authStatus = command({
 
 async function run(call: Call): Promise<number> {
   refuseArguments(call, "status");
-  const deadlineMs = commandDeadline(call.values);
-  const { options, format, printer } = await openSession(call);
+  const { options, format, printer, deadlineMs } = await openTimedSession(call);
   const response = await withClient(options, (client) =>
     client.call(AuthService.authStatus, {}, { deadlineMs, repeatable: true }),
   );

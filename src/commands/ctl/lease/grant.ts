@@ -3,7 +3,7 @@
 import { LeaseService } from "../../../api/gen/etcdserverpb.ts";
 import { parseGoInt64 } from "../../../base/go-number.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { commandDeadline, openSession, printAnswer, withClient } from "../../../cli/connect.ts";
+import { openTimedSession, printAnswer, withClient } from "../../../cli/connect.ts";
 import { orFail } from "../../../cli/ctl/lease-arguments.ts";
 import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
 
@@ -20,8 +20,8 @@ export const leaseGrant = command({
 
 async function run(call: Call): Promise<number> {
   const TTL = ttlArgument(call);
-  const deadlineMs = commandDeadline(call.values);
-  const session = await openSession(call);
+  const session = await openTimedSession(call);
+  const { deadlineMs } = session;
   const response = await withClient(session.options, (client) => {
     const answer = client.call(LeaseService.leaseGrant, { TTL }, { deadlineMs, repeatable: true });
     return orFail(answer, ExitCode.error, (message) => `failed to grant lease (${message})`);

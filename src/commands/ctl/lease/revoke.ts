@@ -2,7 +2,7 @@
 
 import { LeaseService, type ResponseHeader } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { commandDeadline, openSession, printAnswer, withClient } from "../../../cli/connect.ts";
+import { openTimedSession, printAnswer, withClient } from "../../../cli/connect.ts";
 import { leaseArgument, orFail } from "../../../cli/ctl/lease-arguments.ts";
 import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 
@@ -19,8 +19,8 @@ export const leaseRevoke = command({
 
 async function run(call: Call): Promise<number> {
   const id = leaseArgument(call, "lease revoke command needs 1 argument");
-  const deadlineMs = commandDeadline(call.values);
-  const session = await openSession(call);
+  const session = await openTimedSession(call);
+  const { deadlineMs } = session;
   const { header } = await withClient(session.options, (client) => {
     const options = { deadlineMs, repeatable: true };
     const answer = client.call(LeaseService.leaseRevoke, { ID: id }, options);

@@ -2,7 +2,7 @@
 
 import { ClusterService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { commandDeadline, openSession, printAnswer, withClient } from "../../../cli/connect.ts";
+import { openTimedSession, printAnswer, withClient } from "../../../cli/connect.ts";
 import { checkedUrls, givenUrls } from "../../../cli/ctl/member-arguments.ts";
 import { changeMembers } from "../../../cli/ctl/refused-change.ts";
 import { startCommand, startSettings } from "../../../cli/ctl/start-command.ts";
@@ -29,8 +29,8 @@ async function run(call: Call): Promise<number> {
   const { values, terminal } = call;
   const name = newName(call);
   const urls = givenUrls(call);
-  const deadlineMs = commandDeadline(values);
-  const session = await openSession(call);
+  const session = await openTimedSession(call);
+  const { deadlineMs } = session;
   const request = { peerURLs: checkedUrls(urls), isLearner: values.bool("learner") };
   const response = await withClient(session.options, (client) =>
     changeMembers(call, client, deadlineMs, () =>

@@ -2,7 +2,7 @@
 
 import { ClusterService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { commandDeadline, openSession, printAnswer, withClient } from "../../../cli/connect.ts";
+import { openTimedSession, printAnswer, withClient } from "../../../cli/connect.ts";
 import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { textFlag } from "../../../cli/flags/flag.ts";
 
@@ -24,8 +24,8 @@ async function run(call: Call): Promise<number> {
     // The text names the flag of `get`, as etcdctl's does (ctlv3/command/util.go, v3.7.4).
     throw new CommandFailure(ExitCode.badFeature, 'unknown consistency flag "l"');
   }
-  const options = { deadlineMs: commandDeadline(values), repeatable: true };
-  const session = await openSession(call, { isList: true });
+  const session = await openTimedSession(call, { isList: true });
+  const options = { deadlineMs: session.deadlineMs, repeatable: true };
   const request = { linearizable: consistency === "l" };
   const response = await withClient(session.options, (client) =>
     client.call(ClusterService.memberList, request, options),

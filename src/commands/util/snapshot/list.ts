@@ -4,10 +4,10 @@ import { isBucketUrl } from "../../../base/bucket-url.ts";
 import { siBytes } from "../../../base/si-bytes.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
+import { outputFormat } from "../../../cli/flags/output-format.ts";
 import { drawTable } from "../../../cli/print/table.ts";
 import { ageText, utcText } from "../../../cli/util/backup-text.ts";
 import { offline } from "../../../cli/util/database.ts";
-import { reportFormat } from "../../../cli/util/report.ts";
 import { type Catalog, readCatalog } from "../../../offline/archive/catalog.ts";
 import { pointText } from "../../../offline/archive/target.ts";
 import { type BackupInfo, isTruncated } from "../../../offline/backups.ts";
@@ -56,7 +56,7 @@ async function run(call: Call): Promise<number> {
   if (directory === undefined || positional.length > 1) {
     throw badArguments("snapshot list requires exactly one argument");
   }
-  const format = reportFormat(call);
+  const format = outputFormat(call);
   const backups = listed(await offline(readCatalog(new NodeDisk(), directory)));
   if (backups.length === 0) terminal.error(`Warning: ${directory} has no backups\n`);
   const [rows, objects] = [backups.map((each) => cellsOf(each, format)), backups.map(objectOf)];

@@ -4,9 +4,10 @@ import { goJsonString } from "../../../base/go-json.ts";
 import { siBytes } from "../../../base/si-bytes.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
+import { outputFormat } from "../../../cli/flags/output-format.ts";
 import { databaseOptions } from "../../../cli/util/database.ts";
 import { reading } from "../../../cli/util/reading.ts";
-import { printReport, reportFormat } from "../../../cli/util/report.ts";
+import { printReport } from "../../../cli/util/report.ts";
 import { snapshotStatus } from "../../../offline/index.ts";
 
 export const status = command({
@@ -42,7 +43,7 @@ async function run(call: Call): Promise<number> {
     );
   }
   const { hash, revision, totalKeys, totalSizeBytes, version } = found;
-  await printReport(call, reportFormat(call), {
+  await printReport(call, outputFormat(call), {
     titles: ["hash", "revision", "total keys", "total size", "version"],
     cells: [
       hash.toString(16),

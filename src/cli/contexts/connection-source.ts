@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Flags, variables, a client file and a context can each describe a cluster. Merged setting by
+// setting, they send a command to one cluster with the login of another. This file chooses.
+
+import { statSync } from "node:fs";
+import type { Environment } from "../../base/flag-input.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
+import { parseEndpoint } from "../../client/index.ts";
+import type { Call } from "../command.ts";
+import { badArguments } from "../failures/exit-code.ts";
+import {
+  applySettings,
+  CLIENT_CONFIG,
+  CONTEXT,
+  KEYS,
+  LOGIN,
+  readSettings,
+  type Settings,
+  TIMEOUTS,
+} from "../flags/client-config.ts";
+import { variableName } from "../flags/environment.ts";
+import { ContextStore } from "./context-store.ts";
+
+/** The flags that say which cluster is meant. */
+const TARGETS = ["endpoints", "discovery-srv", CLIENT_CONFIG];
+/** The flags that say where a command connects, and as whom. */
+export const CONNECTION_FLAGS: readonly string[] = [
+  ...KEYS.filter((name) => !TIMEOUTS.includes(name)),
+  "auth-jwt-token",
+  CLIENT_CONFIG,
+];
+
+/** Sets the flags that have no value yet from these variables. */
+type ApplyVariables = (environment: Environment) => void;
+
+/**
+ * Completes the flags of a call, and returns the name of the context if one is used.
+ * @param mayUseCurrent whether the current context applies if nothing names a connection
+ * @throws {CommandFailure} for sources that contradict each other, or an unusable file
+ */
+export function applyConnection(
+  call: Call,
+  applyVariables: ApplyVariables,
+  mayUseCurrent: boolean,
+): string | undefined {
+  const { values, environment } = call;
+  const hasFiles = values.flag(CONTEXT) !== undefined;
+  const context = hasFiles ? chooseContext(call, mayUseCurrent) : undefined;
+  const path = values.ownText(CLIENT_CONFIG) || environment[variableName(CLIENT_CONFIG)];
+  if (context !== undefined) {
+    applyVariables(withoutConnection(environment));
+    applyContext(call, context);
+  } else if (hasFiles && path) applyClientFile(call, path, applyVariables);
+  else applyVariables(environment);
+  return context;
+}
+
+/** The variables that describe a connection and are set. */
+export function connectionVariables(environment: Environment): string[] {
+  return CONNECTION_FLAGS.map(variableName).filter((name) => environment[name]);
+}
+
+export function withoutConnection(environment: Environment): Environment {
+  const names = [...CONNECTION_FLAGS, CONTEXT].map(variableName);
+  return Object.fromEntries(Object.entries(environment).filter(([name]) => !names.includes(name)));
+}
+
+function chooseContext(call: Call, mayUseCurrent: boolean): string | undefined {
+  const { values, environment } = call;
+  if (values.changed(CONTEXT)) return values.text(CONTEXT);
+  if (!mayUseCurrent || TARGETS.some((name) => values.changed(name))) return undefined;
+  const [variable] = connectionVariables(environment);
+  const named = environment[variableName(CONTEXT)];
+  if (named && variable !== undefined) {
+    const both = `${variableName(CONTEXT)} and ${variable} are both set`;
+    throw badArguments(`${both}: unset one of them, or choose with --context`);
+  }
+  if (named) return named;
+  const current = new ContextStore(environment).current();
+  // A password alone is that of the context's user.
+  const flag = CONNECTION_FLAGS.find((name) => name !== "password" && values.changed(name));
+  const other = flag === undefined ? variable : `--${flag}`;
+  if (current === undefined || other === undefined) return current;
+  warn(call, `the current context ${current} is not used, because ${other} is set`);
+  return undefined;
+}
+
+function applyContext(call: Call, name: string): void {
+  const { values, environment } = call;
+  const store = new ContextStore(environment);
+  const [settings, path] = [store.read(name), store.fileOf(name)];
+  if (!settings.has("endpoints") && !settings.has("discovery-srv"))
+    throw badArguments(`context ${name}: ${path} has no endpoints`);
+  const own = addresses(settings.get("endpoints"));
+  const isPart = (flag: string): boolean =>
+    flag === "endpoints"
+      ? addresses(values.list(flag).join()).every((address) => own.includes(address))
+      : flag === "password" && settings.has("user");
+  const other = CONNECTION_FLAGS.find((flag) => values.changed(flag) && !isPart(flag));
+  if (other !== undefined) {
+    const rule = other === "endpoints" ? "can only choose among its endpoints" : "cannot change it";
+    throw badArguments(`the context ${name} is used whole, and --${other} ${rule}`);
+  }
+  if (settings.has("password") && process.platform !== "win32" && statSync(path).mode & 0o044)
+    warn(call, `other users can read the password in ${escapeForTerminal(path)}: use chmod 600`);
+  applySettings(values, settings, path);
+}
+
+function applyClientFile(call: Call, path: string, applyVariables: ApplyVariables): void {
+  const { values, environment } = call;
+  const settings = new Map(readSettings(path));
+  const isFileFirst = values.ownText(CLIENT_CONFIG) !== "";
+  const foreign = foreignVariable(call, settings);
+  const file = escapeForTerminal(path);
+  let variables = environment;
+  if (foreign !== undefined && (isFileFirst || values.changed("endpoints"))) {
+    variables = withoutConnection(environment);
+    const overridden = ["endpoints", CLIENT_CONFIG, ...settings.keys()].map(variableName);
+    const lost = connectionVariables(environment).filter((name) => !overridden.includes(name));
+    if (lost.length > 0)
+      warn(call, `ignoring ${lost.join(", ")}: ${foreign} names another cluster than ${file}`);
+  } else if (foreign !== undefined) {
+    const to = escapeForTerminal(environment[foreign] ?? "");
+    const login = settings.has("user") ? ", and without that file's user and password" : "";
+    warn(call, `${foreign} sends this command to ${to}, not to the cluster of ${file}${login}`);
+    for (const name of LOGIN) settings.delete(name);
+  }
+  if (isFileFirst) applySettings(values, settings, path);
+  applyVariables(variables);
+  if (!isFileFirst) applySettings(values, settings, path);
+}
+
+/** The variable that names a cluster, if that shares no endpoint with the file or the command line. */
+function foreignVariable({ values, environment }: Call, settings: Settings): string | undefined {
+  if (!TARGETS.some((name) => settings.has(name))) return undefined;
+  return ["discovery-srv", "endpoints"]
+    .filter((name) => {
+      const given = values.changed(name) ? String(values.get(name)) : "";
+      const own = [...addresses(settings.get(name)), ...addresses(given)];
+      const named = addresses(environment[variableName(name)]);
+      return named.length > 0 && !named.some((address) => own.includes(address));
+    })
+    .map(variableName)[0];
+}
+
+/** A list of endpoints in a form in which two spellings of an address are equal. */
+function addresses(list = ""): string[] {
+  return list
+    .split(",")
+    .map((endpoint) => parseEndpoint(endpoint.trim()).address.toLowerCase())
+    .map((address) => address.replace(/^localhost:/, "127.0.0.1:"))
+    .filter((address) => address !== "");
+}
+
+function warn({ terminal }: Call, text: string): void {
+  terminal.error(`Warning: ${text}\n`);
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
+import {
+  Client,
+  type ClientOptions,
+  httpGet,
+  parseEndpoint,
+  RpcError,
+} from "../../client/index.ts";
+import { failureAdvice } from "./failure-text.ts";
+
+/** Time limit of each request that looks for the cause. */
+const PROBE_MS = 500;
+
+/** Why a client cannot use an endpoint. */
+export interface EndpointProblem {
+  readonly advice: string;
+  /** Whether only other settings can help. A member that is down or silent may come back. */
+  readonly isFinal: boolean;
+}
+
+const FINAL =
+  /x509: |remote error: tls: (?!internal)|not look like a TLS|dial tcp: (?:address|missing address|lookup)/;
+/** What a server of another protocol does, and also a proxy whose server has not started yet. */
+const CLOSED = /server preface: (?!remote error)|handshake failed: EOF/;
+const NO_CERTIFICATE = /remote error: tls: (?:certificate required|bad certificate)/;
+const REJECTED =
+  "the server does not accept the client certificate: use one that is valid, and from a CA that it trusts";
+
+/** Explains the error of a client of one endpoint. If the error is ambiguous, it asks the port what it speaks. */
+export async function endpointProblem(
+  options: ClientOptions,
+  error: RpcError,
+): Promise<EndpointProblem> {
+  const { details } = error;
+  if (options.tls?.certificate !== undefined && NO_CERTIFICATE.test(details))
+    return { advice: REJECTED, isFinal: true };
+  const found = CLOSED.test(details) ? await portAdvice(options, error) : undefined;
+  if (found !== undefined) return { advice: found, isFinal: true };
+  return { advice: failureAdvice(error), isFinal: FINAL.test(details) };
+}
+
+async function portAdvice(options: ClientOptions, error: RpcError): Promise<string | undefined> {
+  const [endpoint = ""] = options.endpoints;
+  const { address, security, target } = parseEndpoint(endpoint);
+  if (target.startsWith("unix:")) return undefined;
+  const page = (url: string, path: string) =>
+    httpGet(url, path, { tls: options.tls, timeoutMs: PROBE_MS }).catch(() => undefined);
+  if (error.details.includes("handshake failed"))
+    return (await page(`http://${address}`, "/version")) && failureAdvice(error);
+  const [version, members] = await Promise.all([
+    page(endpoint, "/version"),
+    page(endpoint, "/members"),
+  ]);
+  const clientUrl = /^\[\{.*"peerURLs".*"clientURLs":\["([^"]*)"/s.exec(members?.text ?? "")?.[1];
+  const name = escapeForTerminal(endpoint);
+  if (clientUrl !== undefined)
+    return `${name} is the port for members: use a client URL, such as ${escapeForTerminal(clientUrl)}`;
+  // Go answers plain HTTP on a TLS port with status 400. Status 500 and above is a proxy's.
+  if (version !== undefined && version.status !== 400 && version.status < 500)
+    return `${name} serves HTTP but not etcd's API, as a metrics port does: use a client URL, usually on port 2379`;
+  if (security === "required" || (security === "optional" && options.tls !== undefined))
+    return undefined;
+  const secured = await firstError({ endpoints: [`https://${address}`] });
+  const hasTls = secured === undefined || /x509: |remote error: tls/.test(secured.details);
+  return hasTls
+    ? "the server requires TLS: use an https:// endpoint, and set --cacert to the server's CA"
+    : undefined;
+}
+
+/** The error of one attempt at a request that every member answers. */
+async function firstError(options: ClientOptions): Promise<RpcError | undefined> {
+  const client = new Client(options);
+  try {
+    const limits = { deadlineMs: Date.now() + PROBE_MS, failsFast: true };
+    await client.call(MaintenanceService.status, {}, limits);
+    return undefined;
+  } catch (error) {
+    if (error instanceof RpcError) return error;
+    throw error;
+  } finally {
+    client.close();
+  }
+}
+
+/** The problem of each endpoint, without a login; undefined for one that answers. */
+export function endpointProblems(options: ClientOptions): Promise<(EndpointProblem | undefined)[]> {
+  const { login: _, onWait: __, ...others } = options;
+  return Promise.all(
+    options.endpoints.map(async (endpoint) => {
+      const own = { ...others, endpoints: [endpoint] };
+      const error = await firstError(own);
+      return error && endpointProblem(own, error);
+    }),
+  );
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { createContext, Script } from "node:vm";
+import { errorText } from "../../base/error-text.ts";
+import { errorCode } from "../../base/system-error.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
+import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
+
+export interface PatternOptions {
+  readonly isFixed: boolean;
+  readonly ignoresCase: boolean;
+  readonly extent: "any" | "word" | "line";
+}
+
+/** JavaScript would read these parts of grep's syntax as something else, without an error. */
+const POSIX: Readonly<Record<string, string>> = {
+  "[:alnum:]": "A-Za-z0-9",
+  "[:alpha:]": "A-Za-z",
+  "[:blank:]": " \\t",
+  "[:cntrl:]": "\\x00-\\x1f\\x7f",
+  "[:digit:]": "0-9",
+  "[:graph:]": "!-~",
+  "[:lower:]": "a-z",
+  "[:print:]": " -~",
+  "[:punct:]": "!-/:-@\\[-`{-~",
+  "[:space:]": "\\s",
+  "[:upper:]": "A-Z",
+  "[:xdigit:]": "0-9A-Fa-f",
+  "\\<": "\\b(?=\\w)",
+  "\\>": "\\b(?<=\\w)",
+};
+
+/**
+ * A global expression that matches what any of the patterns does. As in grep, each line of a pattern is one.
+ * @throws {CommandFailure} for an invalid pattern
+ */
+export function compilePatterns(patterns: readonly string[], options: PatternOptions): RegExp {
+  const sources = patterns
+    .flatMap((pattern) => pattern.split("\n"))
+    .map((pattern) =>
+      options.isFixed
+        ? pattern.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")
+        : pattern.replace(/\\.|\[:[a-z]+:\]/g, (part) => POSIX[part] ?? part),
+    );
+  const flags = options.ignoresCase ? "gis" : "gs";
+  const any = `(?:${sources.map((source) => compile(source, flags).source).join("|")})`;
+  return compile({ any, word: `(?<!\\w)${any}(?!\\w)`, line: `^${any}$` }[options.extent], flags);
+}
+
+function compile(source: string, flags: string): RegExp {
+  try {
+    return new RegExp(source, `${flags}u`);
+  } catch {
+    // The syntax for Unicode rejects escapes that grep accepts, such as `\-`, and a lone `{`.
+  }
+  try {
+    return new RegExp(source, flags);
+  } catch (error) {
+    const reason = errorText(error).replace(/^.*: /s, "").toLowerCase();
+    const text = `invalid pattern ${escapeForTerminal(source)}: ${reason}`;
+    throw badArguments(`${text}; -F searches for the text as it is`);
+  }
+}
+
+const CALL = new Script("work()");
+const ATTEMPTS_MAX = 3;
+
+/**
+ * Runs synchronous work that may be repeated. An expression such as `(a+)+b` can backtrack for years,
+ * and only a script's timeout interrupts it.
+ * @throws {CommandFailure} after `limitMs`
+ */
+export function withTimeLimit(limitMs: number): <T>(work: () => T) => T {
+  const context = createContext({});
+  const timeout = Math.min(Math.max(Math.ceil(limitMs), 1), 2 ** 31);
+  return (work) => {
+    context["work"] = work;
+    for (let attempt = 1; ; attempt++) {
+      const start = process.cpuUsage();
+      try {
+        return CALL.runInContext(context, { timeout });
+      } catch (cause) {
+        const isLate = errorCode(cause) === "ERR_SCRIPT_EXECUTION_TIMEOUT";
+        if (!isLate && !(cause instanceof RangeError)) throw cause;
+        // The time also passes while the process is suspended.
+        const hasRun = process.cpuUsage(start).user / 1000 > timeout / 10;
+        if (isLate && !hasRun && attempt < ATTEMPTS_MAX) continue;
+        const remedy = "avoid nested repetitions such as (a+)+ and a leading .*, or use -F";
+        const limit = isLate ? "within --command-timeout" : "on so long a line";
+        throw new CommandFailure(ExitCode.error, `the pattern cannot finish ${limit}: ${remedy}`, {
+          cause,
+        });
+      }
+    }
+  };
+}

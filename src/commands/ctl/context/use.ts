@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { type Call, command } from "../../../cli/command.ts";
+import { connectionVariables } from "../../../cli/contexts/connection-source.ts";
+import { contextArgument, oneName, withRecords } from "../../../cli/contexts/context-call.ts";
+import { ContextStore } from "../../../cli/contexts/context-store.ts";
+import { badArguments } from "../../../cli/failures/exit-code.ts";
+import { boolFlag } from "../../../cli/flags/flag.ts";
+
+export const contextUse = command({
+  words: ["context", "use"],
+  summary: "Makes a context the current one",
+  description:
+    "Makes a context the current one.\n\n" +
+    "It applies in all shells and scripts of this user. For one shell, set ETCDCTL_CONTEXT instead.",
+  examples: ["context use prod", "context use --none"],
+  synopsis: "use <context>",
+  args: { context: contextArgument },
+  flags: { none: boolFlag("have no current context") },
+  run,
+});
+
+function run(call: Call): Promise<number> {
+  const { values, positional, environment, terminal } = call;
+  if (values.bool("none") && positional.length > 0) throw badArguments("--none takes no name");
+  const name = values.bool("none") ? undefined : oneName(call);
+  const store = new ContextStore(environment);
+  return withRecords(call, (records) => {
+    if (name !== undefined) store.read(name);
+    store.use(name);
+    records.write(
+      () => ({ name, current: name !== undefined }),
+      () => [name === undefined ? "No context is current\n" : `The current context is ${name}\n`],
+    );
+    const [variable] = environment["ETCDCTL_CONTEXT"]
+      ? ["ETCDCTL_CONTEXT"]
+      : connectionVariables(environment);
+    if (variable !== undefined)
+      terminal.error(`Warning: in this shell, ${variable} overrides it\n`);
+  });
+}
