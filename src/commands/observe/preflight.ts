@@ -9,12 +9,11 @@ import { isSecureUrl } from "../../base/secure-url.ts";
 import { siBytes } from "../../base/si-bytes.ts";
 import { isBefore35, type Member } from "../../core/membership/index.ts";
 import { diskSpace, isSameVolume } from "../../platform/disk-space.ts";
+import { checkWritable, nearestExisting } from "../../platform/writable.ts";
 import {
   certificateFindings,
-  checkWritable,
   configuredPeerClient,
   exposureProblem,
-  nearestExisting,
   startProblems,
 } from "../../server/assembly/index.ts";
 import {

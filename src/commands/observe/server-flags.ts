@@ -2,6 +2,16 @@
 
 import { textFlag } from "../../cli/flags/flag.ts";
 
+/** The server's flags that `observe` and `backup` both have. */
+export const backupFlags = {
+  "backup-dir": textFlag("directory for backups and the archive; DATA_DIR/backups by default"),
+  "backup-interval": textFlag("time between two backups"),
+  "backup-keep": textFlag("number of backups to keep"),
+  "backup-to": textFlag("URL of a bucket to upload all files to"),
+  "backup-recipients": textFlag("public keys of age to encrypt all files to"),
+  "archive-interval": textFlag("time between two segments of the archive"),
+};
+
 /** The flags that go to the server under the same names. */
 export const serverFlags = {
   name: textFlag("name in the member list; observer by default"),
@@ -13,10 +23,5 @@ export const serverFlags = {
   ),
   "listen-metrics-urls": textFlag("further URLs for /metrics and /health"),
   "max-learners": textFlag("the voters' limit of learners, unless it is on their command line"),
-  "backup-dir": textFlag("directory for backups and the archive; DATA_DIR/backups by default"),
-  "backup-interval": textFlag("time between two backups"),
-  "backup-keep": textFlag("number of backups to keep"),
-  "backup-to": textFlag("URL of a bucket to upload all files to"),
-  "backup-recipients": textFlag("public keys of age to encrypt all files to"),
-  "archive-interval": textFlag("time between two segments of the archive"),
+  ...backupFlags,
 };

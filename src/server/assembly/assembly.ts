@@ -3,15 +3,15 @@
 import { unlessUnreadable } from "../../core/backend/index.ts";
 import { diskSpace } from "../../platform/disk-space.ts";
 import { AuditLog, Auditor } from "../audit/index.ts";
+import { type BackupJobs, collectBackups } from "../backups/index.ts";
 import { memberEndpoints } from "../http/index.ts";
 import { EventLoopDelay } from "../observe/index.ts";
-import { BackupJobs } from "./backups.ts";
+import { memberBackupJobs } from "./backups.ts";
 import { buildBase, type MemberBase, type Opened } from "./base.ts";
 import { buildEndpoint, type ClientEndpoint } from "./endpoint.ts";
 import type { Logins } from "./logins.ts";
 import { buildLogins } from "./logins.ts";
 import { MemberHealth } from "./member-health.ts";
-import { collectBackups } from "./metrics/backup-metrics.ts";
 import { collectMetrics } from "./metrics/collect.ts";
 import { collectMemory } from "./metrics/memory-metrics.ts";
 import { collectSettings } from "./metrics/settings.ts";
@@ -84,7 +84,7 @@ export function assemble(
   cleanup.add(() => peers.stop());
   cleanup.add(() => endpoint.close());
   cleanup.add(() => loopDelay.stop());
-  const backups = config.backups && new BackupJobs({ ...base, peers }, config.backups);
+  const backups = config.backups && memberBackupJobs({ ...base, peers }, config.backups);
   return { ...base, peers, health, endpoint, auditor, backups };
 }
 

@@ -24,4 +24,4 @@ export { memoryBudget } from "./memory-budget.ts";
 export { type Finding, migrationFindings } from "./migration-preflight.ts";
 export { exposureProblem } from "./observer/exposure.ts";
 export { configuredPeerClient } from "./ports.ts";
-export { checkWritable, nearestExisting, startProblems } from "./start-problems.ts";
+export { startProblems } from "./start-problems.ts";

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { accessSync, constants, existsSync, statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { dirname, sep } from "node:path";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
-import { systemErrorText } from "../../base/system-error.ts";
 import { createHostLookup } from "../../platform/host-lookup.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { systemClock } from "../../platform/system-clock.ts";
+import { accessible, accessibleDirectory, checkWritable } from "../../platform/writable.ts";
 import { JwtTokenProvider } from "../auth/index.ts";
 import { checkKind, type DataPaths, dataPaths } from "../bootstrap/index.ts";
 import { connectionLimit } from "../clients/index.ts";
@@ -48,32 +48,6 @@ export async function startProblems(config: ServerConfig): Promise<string[]> {
     }
   }
   return [...new Set(problems)];
-}
-
-/** The directory, or the nearest existing one above it. */
-export function nearestExisting(directory: string): string {
-  let nearest = directory;
-  while (!existsSync(nearest) && dirname(nearest) !== nearest) nearest = dirname(nearest);
-  return nearest;
-}
-
-export function checkWritable(directory: string, flag: string): void {
-  accessibleDirectory(nearestExisting(directory), flag);
-}
-
-function accessibleDirectory(path: string, flag: string): void {
-  accessible(path, flag);
-  if (!statSync(path).isDirectory())
-    throw new Error(`cannot write to ${path}, which ${flag} needs: not a directory`);
-}
-
-function accessible(path: string, flag: string): void {
-  try {
-    accessSync(path, constants.W_OK);
-  } catch (error) {
-    const text = `cannot write to ${path}, which ${flag} needs: ${systemErrorText(error)}`;
-    throw new Error(text, { cause: error });
-  }
 }
 
 function checkLogOutput(output: string): void {

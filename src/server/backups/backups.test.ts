@@ -13,9 +13,11 @@ import { createSha256 } from "../../platform/sha256.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
 import { BackupDirectory } from "./backup-directory.ts";
 import type { BackupSource } from "./backup-store.ts";
-import { BackupStatus, Backups, commandUploads, pendingBackup, Uploads } from "./index.ts";
+import { Backups } from "./backups.ts";
+import { BackupStatus } from "./index.ts";
 import { backupsOf } from "./own-files.ts";
 import { Retention } from "./retention.ts";
+import { commandUploads, pendingBackup, Uploads } from "./uploads.ts";
 
 /** At revision 35. */
 const SNAPSHOT = readFileSync(

@@ -46,6 +46,8 @@ export interface BackupsOptions {
   /** Whether backups use space that the store or the WAL needs. */
   readonly usesReserve: () => boolean;
   readonly open: () => Promise<BackupSource>;
+  /** A backup of an earlier term is replaced before the interval has passed. */
+  readonly termMin?: () => number;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -64,6 +66,8 @@ export class Backups {
   #isOvertaken = false;
   /** Whether the newest backup is from before the recipients were set. */
   #lacksEncrypted = false;
+  /** The term of the newest backup. */
+  #term = 0;
   /** Of the backups in the directory, and of those that peers report. */
   #ages: { readonly own: BackupAge; readonly peers: BackupAge };
   #dueSinceMs: number | undefined;
@@ -180,6 +184,7 @@ export class Backups {
     const uploadable = own.findLast(({ name }) => mayUpload(this.#options, name));
     this.#lacksEncrypted = uploadable !== own.at(-1);
     status.backupIndex = Math.max(status.backupIndex, uploadable?.record.index ?? 0);
+    this.#term = Math.max(this.#term, uploadable?.record.term ?? 0);
     this.#ages.own.observe(own.map(({ unixMs }) => unixMs));
     this.#timeline = timeline;
     return true;
@@ -187,11 +192,12 @@ export class Backups {
 
   /** Whether the timeline or its archive has no backup that it can continue. */
   get #needsNewChain(): boolean {
-    const { status, clock } = this.#options;
+    const { status, clock, termMin } = this.#options;
     const { chainStart, awaitsBackup } = status.archive;
     const isNeeded =
       status.backupIndex + 1 < chainStart ||
       awaitsBackup ||
+      this.#term < (termMin?.() ?? 0) ||
       this.#isOvertaken ||
       this.#lacksEncrypted;
     return status.lacksSnapshot || (isNeeded && clock.monotonicMs() >= this.#newChainAtMs);
@@ -241,6 +247,7 @@ export class Backups {
     if (this.#needsNewChain && status.backupIndex > 0)
       this.#newChainAtMs = clock.monotonicMs() + intervalMs * NEW_CHAIN_PAUSE_SHARE;
     status.backupIndex = source.snapshot.metadata.index;
+    this.#term = source.snapshot.metadata.term;
     this.#isOvertaken = false;
     this.#lacksEncrypted = false;
     this.#dueSinceMs = undefined;

@@ -9,16 +9,13 @@ import { systemTimers as timers } from "../../../src/platform/system-timers.ts";
 import { ArchiveWriter } from "../../../src/server/backups/archive-writer.ts";
 import { BackupDirectory } from "../../../src/server/backups/backup-directory.ts";
 import type { BackupChunk, BackupSource } from "../../../src/server/backups/backup-store.ts";
+import { Backups } from "../../../src/server/backups/backups.ts";
 import { BucketMirror } from "../../../src/server/backups/bucket-mirror.ts";
 import { BucketPosition } from "../../../src/server/backups/bucket-position.ts";
 import type { BucketParent } from "../../../src/server/backups/bucket-process.ts";
-import {
-  BackupStatus,
-  Backups,
-  BucketUploads,
-  MemberTimeline,
-  TimelineFile,
-} from "../../../src/server/backups/index.ts";
+import { BucketUploads } from "../../../src/server/backups/bucket-uploads.ts";
+import { BackupStatus, TimelineFile } from "../../../src/server/backups/index.ts";
+import { MemberTimeline } from "../../../src/server/backups/member-timeline.ts";
 import { OwnLog } from "../../../src/server/backups/own-log.ts";
 import { Retention } from "../../../src/server/backups/retention.ts";
 import { BUCKET_URL, type SimBucket } from "./bucket.ts";

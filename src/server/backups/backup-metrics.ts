@@ -1,8 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { MemberBase } from "../base.ts";
+import type { Clock } from "../../base/contracts/clock.ts";
+import type { BackupConfig } from "../config/index.ts";
+import type { MetricRegistry } from "../observe/index.ts";
+import type { BackupStatus } from "./backup-status.ts";
 
-export function collectBackups({ metrics, config, clock, backupStatus }: MemberBase): void {
+interface Sources {
+  readonly metrics: MetricRegistry;
+  readonly config: { readonly backups?: BackupConfig | undefined };
+  readonly clock: Clock;
+  readonly backupStatus: BackupStatus;
+}
+
+export function collectBackups({ metrics, config, clock, backupStatus }: Sources): void {
   metrics.collect("etcdx_last_backup_seconds", () => backupStatus.latestMs / 1000);
   metrics.collect("etcdx_backup_interval_seconds", () => (config.backups?.intervalMs ?? 0) / 1000);
   metrics.collect("etcdx_backup_failing", () => Number(backupStatus.isFailing));
