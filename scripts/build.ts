@@ -190,6 +190,7 @@ async function buildMain(name: string, ...plugins: readonly Plugin[]): Promise<M
       elsewhere(/^\.\/commands\/server\/run\.ts$/, "./server.js"),
       elsewhere(/^\.\/commands\/server\/programs\.ts$/, "./server-programs.js"),
       elsewhere(/^\.\/commands\/observe\/index\.ts$/, "./observe.js"),
+      elsewhere(/^\.\/commands\/backup\/index\.ts$/, "./backup.js"),
       oclif,
       // Ink uses top-level await, which CommonJS does not support.
       elsewhere(/\/top\/run\.ts$/, "./top.js"),
@@ -238,6 +239,7 @@ const SERVER = { server: "src/commands/server/run.ts" };
 const OTHER_MODULES = {
   "server-programs": "src/commands/server/programs.ts",
   observe: "src/commands/observe/index.ts",
+  backup: "src/commands/backup/index.ts",
   embed: "src/library/embed.ts",
   top: "src/top/run.ts",
   doctor: "src/doctor/index.ts",

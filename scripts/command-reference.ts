@@ -9,6 +9,7 @@ import {
   type ManifestFlag,
 } from "../src/cli/help/manifest.ts";
 import { ownProgram } from "../src/cli/own-program.ts";
+import { backup, backupProgram } from "../src/commands/backup/command.ts";
 import { ctlProgram } from "../src/commands/ctl/index.ts";
 import { devHelp } from "../src/commands/dev/help.ts";
 import { initHelp } from "../src/commands/init/help.ts";
@@ -36,6 +37,7 @@ export function commandFiles(version: string): Record<string, string> {
     devHelp,
     ...initHelp,
     commandHelp(observeProgram, observe, "observe"),
+    commandHelp(backupProgram, backup, "backup"),
   ];
   const manifest = createManifest(topics, others, version);
   return {

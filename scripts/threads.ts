@@ -16,6 +16,8 @@ export const threads: Readonly<Record<string, string>> = {
   "backup-process": "src/server/backups/backup-process.ts",
   /** Copies the backup directory to a bucket. */
   "bucket-process": "src/server/backups/bucket-process.ts",
+  /** Downloads a member's snapshot for `etcdx backup`. */
+  "snapshot-thread": "src/recorder/snapshot-thread.ts",
   /** Writes the audit log. */
   "audit-process": "src/server/audit/audit-process.ts",
   /** Writes a file of the server log. */

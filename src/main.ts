@@ -51,6 +51,8 @@ async function runTopic(words: readonly string[]): Promise<number> {
       return runServer("etcdx", rest);
     case "observe":
       return (await import("./commands/observe/index.ts")).runObserveProgram(words);
+    case "backup":
+      return (await import("./commands/backup/index.ts")).runBackupProgram(words);
     case "dev":
       return (await import("./commands/dev/run.ts")).runDev(rest);
     case "init":
@@ -87,7 +89,7 @@ async function runOwn(words: readonly string[]): Promise<number> {
   return runOclif(words);
 }
 
-const TOPICS = ["ctl", "dev", "doctor", "init", "observe", "server", "top", "util"];
+const TOPICS = ["backup", "ctl", "dev", "doctor", "init", "observe", "server", "top", "util"];
 
 /** Shows where a command is that was called without its topic, or the topic with a similar name. */
 async function unknownTopic(word: string): Promise<number> {

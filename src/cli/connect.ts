@@ -219,7 +219,7 @@ function bytesMax(values: FlagValues, name: string): number {
 }
 
 /** @throws {CommandFailure} for a file name that was given but is empty */
-function tlsOptions(values: FlagValues): TlsOptions | undefined {
+export function tlsOptions(values: FlagValues): TlsOptions | undefined {
   const empty = ["cert", "key", "cacert"].find(
     (name) => values.changed(name) && values.text(name) === "",
   );

@@ -31,3 +31,10 @@ export function dataPaths(dataDir: string, walDir: string | undefined): DataPath
     goDatabase: join(snap, "db"),
   };
 }
+
+/** For `etcdx backup`. Its directory is not called `member`, so that no server takes its WAL for a Raft log. */
+export function recorderPaths(dataDir: string): DataPaths {
+  const paths = dataPaths(dataDir, undefined);
+  const member = join(paths.data, "recorder");
+  return { ...paths, member, wal: join(member, "wal") };
+}

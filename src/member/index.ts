@@ -37,7 +37,7 @@ export {
   uploadName,
   writeRecord,
 } from "./backup-records.ts";
-export { type DataPaths, dataPaths } from "./data-paths.ts";
+export { type DataPaths, dataPaths, recorderPaths } from "./data-paths.ts";
 export {
   bootstrapCluster,
   decodeMetadata,

@@ -46,6 +46,22 @@ export {
   tipsOf,
 } from "./evidence.ts";
 export {
+  type AuthState,
+  compactionRequest,
+  digestOf,
+  grantRequest,
+  hasAuthentication,
+  isRecordedRevision,
+  isRecordedTerm,
+  markerRequest,
+  RECORDED_TERM_MIN,
+  type RecordedRequest,
+  recordedData,
+  recordedEnd,
+  revisionRequest,
+  termAfter,
+} from "./recorded-log.ts";
+export {
   asApplied,
   decodeSegment,
   encodeSegment,
@@ -73,6 +89,7 @@ export {
 export { CAUSES, type Origin, type TimelineSpan, TimelineSpans } from "./timeline-spans.ts";
 export {
   bumpAbove,
+  isBumped,
   latestMeansOthers,
   prunableFromMs,
   type Target,

@@ -181,3 +181,8 @@ export function bumpAbove(revision: number, highestRevision: number): number {
   const steps = Math.round(Math.max(highestRevision - revision, 0) / REVISIONS_AHEAD);
   return (steps + 1) * REVISIONS_AHEAD;
 }
+
+/** Whether a cluster can only have gone from one revision to the other by a restore with the default bump. */
+export function isBumped(before: number, after: number): boolean {
+  return after - before > REVISIONS_AHEAD / 2;
+}

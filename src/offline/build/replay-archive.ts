@@ -7,7 +7,12 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import { importRows } from "../../convert/index.ts";
-import { asApplied, fingerprintOf, type TimelineId } from "../../core/archive/index.ts";
+import {
+  asApplied,
+  fingerprintOf,
+  isRecordedRevision,
+  type TimelineId,
+} from "../../core/archive/index.ts";
 import { type Backend, lmdbFormat, openLmdbBackend } from "../../core/backend/index.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
 import type { MvccStore, StoredEvent } from "../../core/mvcc/index.ts";
@@ -230,6 +235,8 @@ class Replay {
     let next = 0;
     for (const entry of entries) {
       const events = this.#replayer.apply(asApplied(entry, part));
+      if (events.length === 0 && isRecordedRevision(entry))
+        return `${file.path} does not fit the keys of its backup after revision ${store.currentRevision}`;
       if (take !== undefined) for (const event of events) take(event);
       const revision = store.currentRevision;
       const mark = marks[next];

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The entries of `etcdx backup`, which sees a cluster only through a watch (ADR 84). They are ordinary
+// requests, so every reader of an archive can replay them:
+//
+// - A transaction for each revision, with a put or a delete for each event.
+// - Before it, a grant for each lease that it uses, since any entry can be the first after a backup.
+// - A compaction, some time after the cluster has made it.
+// - A *marker*: a range, which changes nothing. It has the revision so far and the digest of that
+//   revision's transaction, so that the log can be resumed without the entries before it.
+//
+// No watch reports users and roles. The *term* shows when they have changed: it is `RECORDED_TERM_MIN`,
+// plus twice the auth revision, plus 1 while authentication is enabled. Names and records of backups
+// have their term, so a reader knows what the files lack without opening one.
+
+import {
+  CompactionRequest,
+  Compare_CompareTarget,
+  LeaseGrantRequest,
+  RangeRequest,
+  TxnRequest,
+} from "../../api/gen/etcdserverpb.ts";
+import { type Event, Event_EventType } from "../../api/gen/mvccpb.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import type { CreateDigest } from "../../base/contracts/digest.ts";
+import { WireWriter } from "../../base/wire-writer.ts";
+import { decodeRequest, type RequestKind, writeRequest } from "../apply/index.ts";
+import type { Entry } from "../raft/index.ts";
+
+/** No cluster has this many elections: at ten per second, they would take 3,000 years. */
+export const RECORDED_TERM_MIN = 1e12;
+/** Passes a replay's permission check, whatever users its backup has: with authentication, root exists. */
+const ROOT = { username: "root", authRevision: Number.MAX_SAFE_INTEGER };
+
+export interface RecordedRequest {
+  readonly kind: RequestKind;
+  readonly message: Uint8Array;
+}
+
+/** What a client has found out about authentication; undefined for what it has not. */
+export interface AuthState {
+  readonly isEnabled: boolean | undefined;
+  readonly revision: number | undefined;
+}
+
+export function isRecordedTerm(term: number): boolean {
+  return term >= RECORDED_TERM_MIN;
+}
+
+/** Whether authentication was enabled in this recorded term. */
+export function hasAuthentication(term: number): boolean {
+  return term % 2 === 1;
+}
+
+/** Never lower than `term`, since a member that lags reports an earlier auth revision. */
+export function termAfter(term: number, state: AuthState): number {
+  const { isEnabled = hasAuthentication(term), revision = 0 } = state;
+  const switched = isEnabled === hasAuthentication(term) ? term : term + 1;
+  return Math.max(switched, RECORDED_TERM_MIN + 2 * revision + Number(isEnabled));
+}
+
+/** Each put compares its key's previous version, so that a replay onto another state makes no revision. */
+export function revisionRequest(events: readonly Event[]): RecordedRequest {
+  const changes = events.flatMap(({ type, kv }) =>
+    kv ? { kv, isPut: type === Event_EventType.PUT } : [],
+  );
+  // Comparisons see the state before the transaction, which only the first change of a key starts from.
+  const seen = new Set<string>();
+  const isFirst = (key: Uint8Array): boolean =>
+    changes.length === 1 || seen.size < seen.add(key.join()).size;
+  const firsts = changes.some(({ isPut }) => isPut)
+    ? changes.filter(({ kv }) => isFirst(kv.key))
+    : [];
+  const compare = firsts.flatMap(({ kv: { key, version }, isPut }) =>
+    isPut ? { key, target: Compare_CompareTarget.VERSION, version: version - 1 } : [],
+  );
+  const success = changes.map(({ kv: { key, value, lease }, isPut }) =>
+    isPut ? { requestPut: { key, value, lease } } : { requestDeleteRange: { key } },
+  );
+  return { kind: "txn", message: TxnRequest.encode({ compare, success }) };
+}
+
+/** The grant of a lease that exists has no effect. */
+export function grantRequest(ID: bigint, TTL: number): RecordedRequest {
+  return { kind: "leaseGrant", message: LeaseGrantRequest.encode({ ID, TTL }) };
+}
+
+export function compactionRequest(revision: number): RecordedRequest {
+  return { kind: "compaction", message: CompactionRequest.encode({ revision }) };
+}
+
+/** @param digest of the revision's transaction; empty if its events are unknown */
+export function markerRequest(revision: number, digest: Uint8Array): RecordedRequest {
+  return { kind: "range", message: RangeRequest.encode({ key: digest, revision }) };
+}
+
+/** @param id random, so that the fingerprints of two copies of a log differ after their fork */
+export function recordedData({ kind, message }: RecordedRequest, id: number): Uint8Array {
+  const writer = new WireWriter(message.length + 64);
+  writeRequest(writer, kind, message, { low: id, high: 0 }, ROOT);
+  return writer.view();
+}
+
+/** Whether the replay of this entry must make a revision. */
+export function isRecordedRevision({ term, data }: Entry): boolean {
+  return isRecordedTerm(term) && decodeRequest(data).request.kind === "txn";
+}
+
+export function digestOf(transaction: Uint8Array, create: CreateDigest): Uint8Array {
+  const digest = create();
+  digest.update(transaction);
+  return digest.finish();
+}
+
+/** The last revision of these entries, and its digest; undefined if they have no marker. */
+export function recordedEnd(entries: readonly Entry[], create: CreateDigest) {
+  let digest: Uint8Array | undefined;
+  let revisions = 0;
+  for (const { data } of entries.toReversed()) {
+    const { request } = decodeRequest(data);
+    if (request.kind === "txn") {
+      digest ??= digestOf(TxnRequest.encode(request.txn), create);
+      revisions++;
+    } else if (request.kind === "range") {
+      const { revision, key } = request.range;
+      return {
+        revision: revision + revisions,
+        digest: digest ?? Uint8Array.from(key ?? EMPTY_BYTES),
+      };
+    }
+  }
+  return undefined;
+}
