@@ -11,6 +11,7 @@ import { bumpAbove, type RestoreRequest } from "../../offline/restore.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { sourceText } from "./backup-text.ts";
 import type { ChosenBackup } from "./chosen-backup.ts";
+import { recordedUsersLines } from "./recorded-users.ts";
 
 /** The default bump: above every revision of the other timelines, and of this one. */
 export function bumpFor({ catalog, path }: ChosenBackup, request: Pick<RestoreRequest, "archive">) {
@@ -57,6 +58,7 @@ export function replayedLines(request: RestoreRequest, replayed: Replayed): stri
     ...replayed.warnings.map((text) => `Warning: ${text}`),
     `Replayed ${backup} to ${pointText(replayed)}, entry ${index}`,
     `Applied ${entries} archived ${entries === 1 ? "entry" : "entries"} of timeline ${timeline ?? "unknown"}`,
+    ...(catalog === undefined ? [] : recordedUsersLines(catalog, backup, replayed)),
     ...endWarnings(request, replayed),
     ...(ignored === undefined
       ? []
@@ -86,7 +88,7 @@ function endWarnings({ archive, snapshot }: RestoreRequest, replayed: Replayed):
   ];
 }
 
-function timelineWarnings(catalog: ChosenTimeline): string[] {
+export function timelineWarnings(catalog: ChosenTimeline): string[] {
   const unread = catalog.warnings.map((text) => `Warning: ignored a timeline's record: ${text}`);
   if (catalog.unused.length === 0) return unread;
   return [

@@ -29,6 +29,7 @@ export { FingerprintTable } from "./fingerprint-table.ts";
 export { hashKv } from "./hash-kv.ts";
 export { KeyRows } from "./key-rows.ts";
 export {
+  bumpEdits,
   type RestoreOptions,
   type RestoreOutcome,
   restoreDatabase,

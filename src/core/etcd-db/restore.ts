@@ -84,20 +84,29 @@ export function restoreEdits(
     { key: META_KEYS.consistentIndex, value: bigEndian(options.consistentIndex) },
     { key: META_KEYS.term, value: bigEndian(options.term) },
   ];
-  const edits = new Map<string, BucketEdit>([
+  const bump = bumpEdits(reader, options);
+  return new Map<string, BucketEdit>([
+    ...bump,
     ["members", { drops: true, puts: members }],
     ["members_removed", { drops: true, puts: [] }],
-    ["meta", { puts: meta }],
+    ["meta", { puts: [...meta, ...(bump.get("meta")?.puts ?? [])] }],
   ]);
-  if (options.bumpRevision > 0) {
-    const rows = new KeyRows(reader);
-    const latest = rows.last() ? rows.main : 0;
-    const bumped = encodeRevision(latest + options.bumpRevision, 0);
-    // A row without a pair, only for its revision.
-    edits.set("key", { puts: [{ key: bumped, value: new Uint8Array(0) }] });
-    if (!options.keepsHistory)
-      meta.push({ key: META_KEYS.scheduledCompactRevision, value: bumped });
-  }
+}
+
+/** The edits that raise the revision; none for a bump of 0. */
+export function bumpEdits(
+  reader: BoltReader,
+  { bumpRevision, keepsHistory }: Pick<RestoreOptions, "bumpRevision" | "keepsHistory">,
+): Map<string, BucketEdit> {
+  const edits = new Map<string, BucketEdit>();
+  if (bumpRevision === 0) return edits;
+  const rows = new KeyRows(reader);
+  const latest = rows.last() ? rows.main : 0;
+  const bumped = encodeRevision(latest + bumpRevision, 0);
+  // A row without a pair, only for its revision.
+  edits.set("key", { puts: [{ key: bumped, value: new Uint8Array(0) }] });
+  if (!keepsHistory)
+    edits.set("meta", { puts: [{ key: META_KEYS.scheduledCompactRevision, value: bumped }] });
   return edits;
 }
 

@@ -12,9 +12,11 @@ import { buildDefragmented, type DefragmentJob } from "./defragment-build.ts";
 import { buildExported, type ExportJob } from "./export-build.ts";
 import type { ChangesJob } from "./replay-archive.ts";
 import { buildRestored, type RestoreJob, type RestoreNote } from "./restore-build.ts";
+import type { SnapshotJob } from "./snapshot-build.ts";
 
 export type BuildJob = { readonly spelling: Spelling } & (
   | ({ readonly kind: "restore" } & RestoreJob)
+  | ({ readonly kind: "snapshot" } & SnapshotJob)
   | ({ readonly kind: "export" } & ExportJob)
   | ({ readonly kind: "defragment" } & DefragmentJob)
   | ({ readonly kind: "changes" } & ChangesJob)
@@ -39,6 +41,8 @@ async function build(job: BuildJob): Promise<BuildOutcome> {
     if (job.kind === "changes")
       result = await (await import("./replay-archive.ts")).archivedChanges(disk, job);
     else if (job.kind === "restore") await buildRestored(disk, job, { progress, note });
+    else if (job.kind === "snapshot")
+      await (await import("./snapshot-build.ts")).buildSnapshot(disk, job, note);
     else if (job.kind === "export") await buildExported(disk, job, progress);
     else buildDefragmented(disk, job, progress);
     return { kind: "built", result };

@@ -7,7 +7,7 @@ import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { sha1 } from "../../base/sha1.ts";
 import { importRows } from "../../convert/index.ts";
-import type { TimelineId } from "../../core/archive/index.ts";
+import { isRecordedTerm, type TimelineId } from "../../core/archive/index.ts";
 import { BoltError, BoltReader, type ByteSource } from "../../core/bolt/index.ts";
 import {
   EtcdDbError,
@@ -195,6 +195,9 @@ async function databaseOf(
     timeline = replayed.timeline;
     // Members that reach one entry from different backups have the same state.
     salt = `replayed to ${replayed.term} ${replayed.index}`;
+    // That does not hold for `etcdx backup`, whose entries lack users, roles and the ends of leases.
+    const base = archive.catalog.bases.find(({ path }) => path === replayed.backup);
+    if (isRecordedTerm(replayed.term)) salt += ` from ${base?.index} ${base?.unixMs}`;
   } else if (plan !== undefined) {
     const { replayPlan } = await import("./replay.ts");
     const { storeFile, salvaged } = await replayPlan(disk, plan, directory);

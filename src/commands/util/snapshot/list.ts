@@ -9,6 +9,7 @@ import { drawTable } from "../../../cli/print/table.ts";
 import { ageText, utcText } from "../../../cli/util/backup-text.ts";
 import { offline } from "../../../cli/util/database.ts";
 import { type Catalog, readCatalog } from "../../../offline/archive/catalog.ts";
+import { type Coverage, coverageOf } from "../../../offline/archive/recorded.ts";
 import { pointText } from "../../../offline/archive/target.ts";
 import { type BackupInfo, isTruncated } from "../../../offline/backups.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
@@ -37,7 +38,8 @@ The state is ok, upload pending, superseded (an earlier timeline with the same c
 (saved by an earlier release, or copied), truncated or unreadable. snapshot status verifies a file.
 
 With an archive, every point from a backup to the one in the last column can be restored, provided
-that the segments are intact.`,
+that the segments are intact. For the files of etcdx backup, standard error also has the end and the
+gaps of each timeline.`,
   examples: ["snapshot list /backups -w table", "snapshot list s3://my-backups/etcd -w table"],
   synopsis: "list <directory>",
   args: {
@@ -57,7 +59,8 @@ async function run(call: Call): Promise<number> {
     throw badArguments("snapshot list requires exactly one argument");
   }
   const format = outputFormat(call);
-  const backups = listed(await offline(readCatalog(new NodeDisk(), directory)));
+  const catalog = await offline(readCatalog(new NodeDisk(), directory));
+  const backups = listed(catalog);
   if (backups.length === 0) terminal.error(`Warning: ${directory} has no backups\n`);
   const [rows, objects] = [backups.map((each) => cellsOf(each, format)), backups.map(objectOf)];
   if (format === "simple") terminal.out(rows.map((row) => `${row.join(", ")}\n`).join(""));
@@ -67,7 +70,20 @@ async function run(call: Call): Promise<number> {
     const { yamlText } = await import("../../../cli/print/yaml-text.ts");
     terminal.out(yamlText(objects));
   } else throw new CommandFailure(ExitCode.badFeature, `${format} not supported as output format`);
+  for (const line of coverageOf(catalog).flatMap(coverageLines)) terminal.error(`${line}\n`);
   return ExitCode.success;
+}
+
+/** `doctor` reports this for a member, but `etcdx backup` is none. */
+function coverageLines({ timeline, end, gaps, highestRevision, isRecorded }: Coverage): string[] {
+  if (!isRecorded) return [];
+  const lacking = gaps.map(({ firstRevision, lastRevision }) => `${firstRevision}-${lastRevision}`);
+  if (highestRevision > end.revision) lacking.push(`${end.revision + 1}-${highestRevision}`);
+  const warning = `Warning: timeline ${timeline} cannot restore the revisions ${lacking.join(", ")}`;
+  return [
+    `Timeline ${timeline} can be restored up to ${pointText(end)}`,
+    ...(lacking.length > 0 ? [warning] : []),
+  ];
 }
 
 interface Listed extends BackupInfo {

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { errorText } from "../../../base/error-text.ts";
+import { invariant } from "../../../base/invariant.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import type { FlagValues } from "../../../cli/flags/flag.ts";
@@ -15,17 +16,24 @@ import { type ChosenBackup, chosenBackup } from "../../../cli/util/chosen-backup
 import { type ConsoleFields, logRescued, logToConsole } from "../../../cli/util/console-log.ts";
 import { offline, offlineNow } from "../../../cli/util/database.ts";
 import { longWork } from "../../../cli/util/long-work.ts";
-import { bumpFor, replayedLines, sourceLines } from "../../../cli/util/restore-source.ts";
+import {
+  bumpFor,
+  replayedLines,
+  sourceLines,
+  timelineWarnings,
+} from "../../../cli/util/restore-source.ts";
 import { readIdentities } from "../../../offline/archive/identities.ts";
 import { type Target, targetText } from "../../../offline/archive/target.ts";
 import type { RestoreNote } from "../../../offline/build/restore-build.ts";
 import {
+  bumpAbove,
   checkTargets,
   REVISIONS_AHEAD,
   type RestoreRequest,
   restoredMembers,
   restoreSnapshot,
 } from "../../../offline/restore.ts";
+import { restoreToFile } from "../../../offline/restore-file.ts";
 import { createHostLookup } from "../../../platform/host-lookup.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 
@@ -41,12 +49,16 @@ The directory is in the format of etcdx. With --format go, and as etcdutl, it is
 etcd, which etcdx can start from too. A failed restore leaves nothing behind.
 
 If a member has lost its WAL, restore its member/snap/store.lmdb (member/snap/db for Go etcd) instead
-of a snapshot, with --skip-hash-check.`,
+of a snapshot, with --skip-hash-check.
+
+With --to and --output, the result is a snapshot file instead, for a platform that restores etcd itself.
+That file has the bumped revision, marked as compacted, so its restore needs no further bump.`,
   examples: [
     "snapshot restore backup.db --data-dir restored",
     "snapshot restore --from /backups --at 2027-01-31T23:59 --data-dir restored",
     "snapshot restore --from /backups --to 4711 --identity key.txt --data-dir restored",
     "snapshot restore --from s3://my-backups/etcd --to latest --data-dir restored",
+    "snapshot restore --from /backups --to 4711 --output snapshot.db",
   ],
   synopsis: "restore <filename> --data-dir {output dir} [options]",
   args: {
@@ -81,6 +93,7 @@ of a snapshot, with --skip-hash-check.`,
     to: textFlag(
       "with --from, replay the archive to a revision, a time such as 2027-01-31T23:59, or latest",
     ),
+    output: textFlag("with --to, write this snapshot file instead of a data directory"),
     ...timelineFlags,
     identity: identityFlag,
     "bump-revision": uintFlag(
@@ -104,8 +117,10 @@ function explainOnWindows(cause: unknown): never {
 async function run(call: Call): Promise<number> {
   const { values, terminal } = call;
   const target = targetOf(values);
+  if (values.changed("output")) checkOutputFlags(values, target);
   const backup = await chosenBackup(values, target);
   const request = restoreRequest(call, target, backup);
+  if (values.changed("output")) return restoreFile(call, request);
   const addressOf = createHostLookup({
     failed: (host, error) => {
       const fields = [
@@ -144,6 +159,55 @@ async function run(call: Call): Promise<number> {
   );
   if (isHelped) terminal.out(resultOf(request, revision, members.length));
   else logToConsole(terminal, `${CALLER}:334`, "restored snapshot", fields);
+  return ExitCode.success;
+}
+
+/** The flags that describe a data directory. */
+const DIRECTORY_FLAGS = [
+  "data-dir",
+  "wal-dir",
+  "format",
+  "name",
+  "initial-cluster",
+  "initial-cluster-token",
+  "initial-advertise-peer-urls",
+];
+
+function checkOutputFlags(values: FlagValues, target: Target | undefined): void {
+  if (values.ownText("output") === "") throw badArguments("--output needs the name of a file");
+  if (target === undefined) throw badArguments("--output needs --from and --to");
+  const flag = DIRECTORY_FLAGS.find((name) => values.changed(name));
+  if (flag !== undefined)
+    throw badArguments(`--output writes no data directory: omit --${flag}, or omit --output`);
+}
+
+async function restoreFile(call: Call, given: RestoreRequest): Promise<number> {
+  const { values, terminal } = call;
+  // The file is for etcd, which tells watchers about a bump only if it is marked as compacted.
+  const request = { ...given, keepsHistory: false };
+  const { archive, identities = [], bumpRevision } = request;
+  invariant(archive !== undefined, "--output needs a target");
+  const output = values.ownText("output");
+  const print = (lines: readonly string[]): void => {
+    for (const line of lines) terminal.error(`${line}\n`);
+  };
+  print(timelineWarnings(archive.catalog));
+  let revision = 0;
+  const note = (about: RestoreNote): void => {
+    if (about.kind !== "replayed") return;
+    revision = about.revision;
+    print(replayedLines(request, about));
+  };
+  const job = { archive: { ...archive, identities }, bumpRevision };
+  await longWork(call, { isOfEtcd: true, note }, (outside) =>
+    restoreToFile(new NodeDisk(), output, job, outside),
+  );
+  const advised = bumpAbove(revision, archive.catalog.highestRevision);
+  const bump =
+    bumpRevision > 0
+      ? `Its revision is bumped by ${bumpRevision} and marked as compacted, so its restore needs no bump`
+      : `Its revision is not bumped: for a cluster with watchers, restore it with --bump-revision ${advised} --mark-compacted`;
+  terminal.out(`Wrote the state of revision ${revision} to ${output}, unencrypted\n${bump}\n`);
   return ExitCode.success;
 }
 

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { mkdtempSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import type { Disk } from "../base/contracts/disk.ts";
+import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
+import type { SnapshotJob } from "./build/snapshot-build.ts";
+import { describeFailure, type Spelling } from "./describe-failure.ts";
+import { OfflineError } from "./errors.ts";
+
+/**
+ * Writes the state at a point of the archive as a snapshot file. Rejects with an `OfflineError` on
+ * failure, or with a `StoppedError` when aborted; either leaves no files.
+ */
+export async function restoreToFile(
+  disk: Disk,
+  output: string,
+  request: Pick<SnapshotJob, "archive" | "bumpRevision">,
+  hooks: BuildHooks,
+): Promise<void> {
+  const path = resolve(output);
+  const spelling: Spelling = [[path, output]];
+  let directory: string | undefined;
+  try {
+    if (disk.stat(path) !== undefined)
+      throw new OfflineError(`${output} already exists; set --output to a new file`);
+    if (disk.stat(dirname(path))?.isDirectory !== true)
+      throw new OfflineError(
+        `${dirname(output)} is not a directory; create it, or change --output`,
+      );
+    directory = mkdtempSync(`${path}.unfinished-`);
+    const target = join(directory, "snapshot.db");
+    await buildInWorker({ kind: "snapshot", spelling, ...request, directory, target }, hooks);
+    disk.rename(target, path);
+    disk.syncDirectory(dirname(path));
+  } catch (cause) {
+    throw cause instanceof StoppedError ? cause : describeFailure(cause, spelling);
+  } finally {
+    if (directory !== undefined) disk.removeTree(directory);
+  }
+}
