@@ -94,6 +94,7 @@ export class ClusterState {
       load: undefined,
       certificates: [],
       auth: undefined,
+      protection: undefined,
       scan: undefined,
       blockedTransfers: undefined,
     };

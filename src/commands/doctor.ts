@@ -30,12 +30,15 @@ export const doctor = command({
     "doctor --endpoints=10.0.0.1:2379",
     "doctor --bundle facts.json --html report.html",
     "doctor --from facts.json -w json",
+    "doctor --from /var/lib/etcdx-backup/backups",
   ],
   synopsis: "doctor [options]",
   usageExitCode: EXIT_CODES.unknown,
   flags: {
     bundle: textFlag("save the collected facts in this file"),
-    from: textFlag("diagnose the facts in this file of --bundle, without a cluster"),
+    from: textFlag(
+      "also check whether this backup directory or s3:// URL protects the cluster; or diagnose this file of --bundle, without a cluster",
+    ),
     html: textFlag("save the report as one web page in this file"),
     ...pollingFlags,
     scan: boolFlag(
@@ -50,18 +53,17 @@ async function run(call: Call): Promise<number> {
   if (call.positional.length > 0)
     throw badArguments("doctor takes no arguments: --endpoints names members");
   const [from, scans] = [values.text("from"), values.bool("scan")];
-  if (from !== "" && scans) throw badArguments("--scan needs a cluster, so it excludes --from");
+  const tools = await import("../doctor/index.ts");
+  const isBundle = from !== "" && !tools.isBackupLocation(from);
+  if (isBundle && scans) throw badArguments("--scan needs a cluster, so it excludes --from");
   const session = await orUnknown(openSession(call));
   const dataText = await dataTextOf(session.format);
 
-  const tools = await import("../doctor/index.ts");
   // The report itself shows calls that fail or wait.
   const { onAttemptFailure: _, onWait: __, ...options } = session.options;
-  let facts = await orUnknown(
-    from === ""
-      ? tools.collectFacts(options, values.list("metrics-endpoints"), scans)
-      : tools.readBundle(from),
-  );
+  const collect = () => tools.collectFacts(options, values.list("metrics-endpoints"), scans);
+  const ofCluster = () => (from === "" ? collect() : tools.withProtection(from, collect));
+  let facts: Facts = await orUnknown(isBundle ? tools.readBundle(from) : ofCluster());
   if (scans) facts = { ...facts, scan: await scan(call, { ...session, options }) };
   const diagnosis = tools.diagnose(facts);
   terminal.out(dataText ? dataText(tools.reportData(diagnosis)) : tools.reportText(diagnosis));

@@ -4,5 +4,6 @@
 export { diagnose, type Facts, type Status } from "../core/diagnosis/index.ts";
 export { bundleText, readBundle } from "./bundle.ts";
 export { collectFacts } from "./collect.ts";
+export { isBackupLocation, withProtection } from "./protection.ts";
 export { reportData, reportText } from "./report.ts";
 export { reportHtml } from "./report-html.ts";

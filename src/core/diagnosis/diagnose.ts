@@ -19,6 +19,7 @@ import { migration } from "./migration.ts";
 import { mixedCluster, twoAlarms, twoBumps } from "./mixed-cluster.ts";
 import { blockedJoins, hungTransfers } from "./observer-incidents.ts";
 import { observers, observes, withoutObservers } from "./observers.ts";
+import { protection } from "./protection.ts";
 import { withRedirect } from "./redirect.ts";
 import * as speed from "./speed.ts";
 import * as storage from "./storage.ts";
@@ -137,19 +138,22 @@ export function diagnose(all: Facts): Diagnosis {
     : CHECKS;
   const hung = hungTransfers(all);
   const transfers = hung.length > 0 && { transfers: [() => hung] };
+  const backups = all.protection && { protection: [protection] };
   const findings: (Finding & { check: string })[] = [];
-  const checks = Object.entries({ ...transfers, ...chosen }).map(([check, rules]): CheckResult => {
-    const outcomes = outcomesOf(check, rules, check === "migration" ? all : facts);
-    const found = outcomes.filter(isFinding);
-    // Scripts find different hashes under `alarms`, so they are listed there, and only once.
-    for (const finding of check === "hashes" ? [] : found)
-      findings.push({ ...addressed(withRedirect(finding, check), facts), check });
-    const gaps = outcomes.filter((each) => each !== PASSED && "reason" in each);
-    const notChecked = [...new Map(gaps.map((gap) => [gap.reason, gap])).values()];
-    const status = worst([...found.map((one) => one.severity), ...gaps.map((one) => one.status)]);
-    const isSkipped = status === "ok" && gaps.length === outcomes.length;
-    return { check, status: isSkipped ? "skipped" : status, notChecked };
-  });
+  const checks = Object.entries({ ...transfers, ...backups, ...chosen }).map(
+    ([check, rules]): CheckResult => {
+      const outcomes = outcomesOf(check, rules, check === "migration" ? all : facts);
+      const found = outcomes.filter(isFinding);
+      // Scripts find different hashes under `alarms`, so they are listed there, and only once.
+      for (const finding of check === "hashes" ? [] : found)
+        findings.push({ ...addressed(withRedirect(finding, check), facts), check });
+      const gaps = outcomes.filter((each) => each !== PASSED && "reason" in each);
+      const notChecked = [...new Map(gaps.map((gap) => [gap.reason, gap])).values()];
+      const status = worst([...found.map((one) => one.severity), ...gaps.map((one) => one.status)]);
+      const isSkipped = status === "ok" && gaps.length === outcomes.length;
+      return { check, status: isSkipped ? "skipped" : status, notChecked };
+    },
+  );
   findings.sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
   return {
     status: worst(checks.map((each) => each.status)),

@@ -176,6 +176,29 @@ const auth = object({
   problem: text,
 });
 
+const protection = object({
+  location: text,
+  /** The clusters that have files there. */
+  clusterIds: texts,
+  /** Whether `etcdx backup` has its data directory next to it, and is not running. */
+  isStopped: bool,
+  /** The highest revision of this cluster's files before the members were asked for theirs. */
+  earlierRevision: number,
+  /** Absent without a backup of this cluster. */
+  timeline: optional(
+    object({
+      id: text,
+      /** The latest point that can be restored. */
+      end: object({ revision: number, unixMs: number }),
+      highestRevision: number,
+      gaps: texts,
+      lastBackupMs: number,
+      intervalMs: maybe,
+      isAmbiguous: bool,
+    }),
+  ),
+});
+
 export const factsShape = object({
   format: oneOf(FACTS_FORMAT),
   atMs: number,
@@ -202,6 +225,8 @@ export const factsShape = object({
   certificates: list(certificate, LONG_ITEMS_MAX),
   /** Absent if no member may run etcd. */
   auth: optional(auth),
+  /** Absent unless `--from` names backups. */
+  protection: optional(protection),
   /** Absent without `--scan`. */
   scan: optional(
     object({ problem: text, prefixes: list(object({ prefix: text, bytes: number }), ITEMS_MAX) }),
@@ -214,3 +239,4 @@ export type MemberFacts = TypeOf<typeof member>;
 export type MetricFacts = TypeOf<typeof metrics>;
 export type CertificateFacts = TypeOf<typeof certificate>;
 export type EndpointFacts = TypeOf<typeof endpoint>;
+export type ProtectionFacts = TypeOf<typeof protection>;

@@ -12,6 +12,7 @@ export {
   factsShape,
   type MemberFacts,
   type MetricFacts,
+  type ProtectionFacts,
 } from "./facts.ts";
 export { type Finding, spareVoters, titleOf, votersOf } from "./finding.ts";
 export { hasAmbiguousOrder, mixedClusterWarnings, ROLES_NAMED_MAX } from "./mixed-cluster.ts";

@@ -17,7 +17,8 @@ const BACKUP_WARNING = {
 } as const;
 
 /** A backup is stale after two intervals, and a minute for saving and uploading it. */
-const isStale = (ageMs: number, intervalMs: number): boolean => ageMs > 2 * intervalMs + 60_000;
+export const isStale = (ageMs: number, intervalMs: number): boolean =>
+  ageMs > 2 * intervalMs + 60_000;
 
 const ifScheduled = ({ backupIntervalMs }: MetricFacts): Outcome =>
   backupIntervalMs ? PASSED : skipped("--backup-dir is not set");
