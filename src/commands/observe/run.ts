@@ -63,14 +63,14 @@ export async function runObserve(given: Call): Promise<number> {
   });
   if (line === undefined || call.values.bool("dry-run")) return ExitCode.success;
   const { argv } = line;
-  const { hasClientPolicy } = line.config;
+  const { hasClientPolicy, distrustsCertificateNames = false } = line.config;
   // The server shows its command line at /debug/vars, and that of `observe` can have a password.
   process.argv.splice(2, Infinity, "server", ...argv);
   const { stdout, stderr } = process;
   const io = { environment: call.environment, stdout, stderr, programName: "etcdx" };
   const start: StartServer = (config, logger) =>
     startServer(
-      { ...config, hasClientPolicy },
+      { ...config, hasClientPolicy, distrustsCertificateNames },
       config.logging.format === "short" ? withProgress(call, logger) : logger,
     );
   const code = await runServer(argv, io, { start });

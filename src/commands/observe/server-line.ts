@@ -81,12 +81,13 @@ export function serverLine(
   const hint = lacksCertificate ? `\nSet --peer-cert-file and --peer-key-file; ${AUTO_TLS}` : "";
   if (config === undefined) throw badArguments(problems.join("\n") + hint);
   // The server would take the options that were added here for the operator's choice.
-  const hasClientPolicy =
+  const isChosen =
     "listen-client-urls" in given ||
-    (config.listenClientUrls.every(isSecure) && RESTRICTIONS.some((option) => given[option])) ||
-    appliesHosts ||
-    (clientPolicy !== undefined && hosts === undefined);
-  return { argv, config: { ...config, hasClientPolicy } };
+    (config.listenClientUrls.every(isSecure) && RESTRICTIONS.some((option) => given[option]));
+  const areVotersOpen = clientPolicy !== undefined && hosts === undefined;
+  const hasClientPolicy = isChosen || appliesHosts || areVotersOpen;
+  const distrustsCertificateNames = areVotersOpen && !isChosen;
+  return { argv, config: { ...config, hasClientPolicy, distrustsCertificateNames } };
 }
 
 function givenWords({ values, positional, countAtDash, environment }: Call): string[] {

@@ -64,7 +64,7 @@ export interface GateDependencies {
   readonly isLearner: () => boolean;
   readonly isObserver?: boolean;
   /** Whether an observer's port may accept clients that the voters reject. */
-  readonly withholdsKeys?: () => boolean;
+  readonly withholdsKeys?: (call: CallInfo) => boolean;
   /** Whether a member may still run etcd 3.4. */
   readonly mayHave34Members: () => boolean;
   /** Called for each call, with the client's version. */
@@ -177,7 +177,7 @@ export class Gate {
     const { isObserver, isLearner, withholdsKeys } = this.#dependencies;
     const isLimited = isObserver ? !FOR_OBSERVERS.has(call.path) : isLearner();
     if (isLimited && !servesLearner()) return rpcErrors.notSupportedForLearner;
-    if (isObserver && WITH_KEYS.includes(call.path) && withholdsKeys?.()) return WITHHELD;
+    if (isObserver && WITH_KEYS.includes(call.path) && withholdsKeys?.(call)) return WITHHELD;
     if (NEEDS_3_5.has(call.path) && this.#dependencies.mayHave34Members())
       return rpcErrors.notCapable;
     const version = call.metadata.get("client-api-version");

@@ -76,6 +76,11 @@ export class Access {
     return { user: this.caller(call).username, "known-by": isByToken ? "token" : "certificate" };
   }
 
+  /** Whether the name in the caller's certificate decides its permissions. */
+  isByCertificate(call: CallIdentity): boolean {
+    return tokenOf(call) === undefined && this.caller(call) !== NOBODY;
+  }
+
   /** The same user with current permissions, for long-lived calls. */
   again({ username }: Caller): Caller {
     return username === "" ? NOBODY : this.#auth.callerNamed(username);
