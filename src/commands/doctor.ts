@@ -64,7 +64,8 @@ async function run(call: Call): Promise<number> {
   const collect = () => tools.collectFacts(options, values.list("metrics-endpoints"), scans);
   const ofCluster = () => (from === "" ? collect() : tools.withProtection(from, collect));
   let facts: Facts = await orUnknown(isBundle ? tools.readBundle(from) : ofCluster());
-  if (scans) facts = { ...facts, scan: await scan(call, { ...session, options }) };
+  if (scans)
+    facts = { ...facts, scan: await scan(call, { ...session, options: atVoters(options, facts) }) };
   const diagnosis = tools.diagnose(facts);
   terminal.out(dataText ? dataText(tools.reportData(diagnosis)) : tools.reportText(diagnosis));
 
@@ -86,6 +87,17 @@ async function orUnknown<T>(work: Promise<T>): Promise<T> {
   } catch (error) {
     throw new CommandFailure(EXIT_CODES.unknown, failureText(error), { cause: error });
   }
+}
+
+/** An observer serves no linearizable reads, and often no keys. */
+function atVoters(options: Session["options"], { members, endpoints = [] }: Facts) {
+  const memberAt = ({ memberId }: (typeof endpoints)[number]) =>
+    members.find(({ id }) => id === memberId);
+  if (!endpoints.some((each) => each.isGiven && memberAt(each)?.isObserver)) return options;
+  const voters = endpoints.filter(
+    (each) => each.problem === "" && memberAt(each)?.isLearner === false,
+  );
+  return voters.length === 0 ? options : { ...options, endpoints: voters.map(({ url }) => url) };
 }
 
 async function scan(call: Call, session: Session): Promise<Facts["scan"]> {
