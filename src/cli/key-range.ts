@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type ByteText, encodeText } from "../base/byte-text.ts";
-import { prefixEnd, ZERO_BYTE } from "../base/prefix-end.ts";
+import { behind, prefixEnd, ZERO_BYTE } from "../base/prefix-end.ts";
 
-export { behind, prefixEnd } from "../base/prefix-end.ts";
+export { behind, prefixEnd };
 
 /** A key or a half-open range of keys; an end of one zero byte means no end. */
 export interface KeyRange {
@@ -23,4 +23,10 @@ export function prefixRange(text: ByteText): KeyRange {
 export function fromKeyRange(text: ByteText): KeyRange {
   const key = encodeText(text);
   return { key: key.length === 0 ? ZERO_BYTE : key, rangeEnd: ZERO_BYTE };
+}
+
+/** A range with its end written out: undefined means no end. */
+export function spanOf({ key, rangeEnd }: KeyRange) {
+  if (rangeEnd === undefined || rangeEnd.length === 0) return { key, end: behind(key) };
+  return { key, end: rangeEnd.length === 1 && rangeEnd[0] === 0 ? undefined : rangeEnd };
 }

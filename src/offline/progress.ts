@@ -2,8 +2,8 @@
 
 import type { ByteSource } from "../core/bolt/index.ts";
 
-/** The progress of long work, in bytes. */
-export type ReportProgress = (done: number, total: number) => void;
+/** The progress of long work, in bytes unless it names another unit. */
+export type ReportProgress = (done: number, total: number, unit?: "revisions") => void;
 
 const REPORT_BYTES = 4 << 20;
 

@@ -3,16 +3,17 @@
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
+import { invariant } from "../../base/invariant.ts";
 import { type Client, type ClientOptions, RpcError, rangePieces } from "../../client/index.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { behind, type KeyRange } from "../key-range.ts";
+import type { ClusterHistory } from "./cluster-history.ts";
 import type { KeySource } from "./key-source.ts";
-import { compactedMeanwhile, oldestRevision, watchPast } from "./past.ts";
+import { oldestRevision } from "./past.ts";
 
 /** Larger answers are requested again in smaller parts, unless the user has set a limit. */
 const ANSWER_BYTES_MAX = 64 << 20;
 const SMALLER = 8;
-const DELETE = 1;
 
 // Members before 3.7 cannot stream ranges. For every page they count the rest of the range, so
 // pages are as large as possible.
@@ -36,6 +37,8 @@ export interface ClusterReading {
   readonly revision: number;
   /** Time limit for each part of the answer. */
   readonly patienceMs: number;
+  /** Needed only for `superseded`. */
+  readonly history?: ClusterHistory;
 }
 
 /** The keys of a cluster at one fixed revision, whatever is written meanwhile. */
@@ -82,17 +85,14 @@ class ClusterSource implements KeySource {
   }
 
   async *superseded(range: KeyRange) {
-    const { client, patienceMs } = this.#reading;
-    const options = () => ({ deadlineMs: Date.now() + patienceMs });
-    const startRevision = (await oldestRevision(client, range.key, options())) + 1;
-    const watched = watchPast(client, { ...range, startRevision, prevKv: true }, options());
-    for await (const { events, compactRevision } of watched) {
-      if (compactRevision !== 0) throw compactedMeanwhile(compactRevision);
-      for (const { type, kv, prevKv } of events) {
-        if (kv === undefined || kv.modRevision > this.revision) return;
+    const { history } = this.#reading;
+    invariant(history !== undefined, "a source of earlier versions has a history");
+    for await (const events of history.changes(range, await history.oldest(range.key), true)) {
+      for (const { kv, previous, isDeleted } of events) {
+        if (kv.modRevision > this.revision) return;
         const { key } = kv;
-        if (prevKv !== undefined) yield { key, bytes: key.length + prevKv.value.length };
-        if (type === DELETE) yield { key, bytes: key.length };
+        if (previous !== undefined) yield { key, bytes: key.length + previous.value.length };
+        if (isDeleted) yield { key, bytes: key.length };
       }
     }
   }

@@ -28,7 +28,7 @@ export async function historySizes(
       cut = folderCut(key, cut);
     }
     if (sizes.size > FOLDERS_MAX) {
-      const text = `more than ${FOLDERS_MAX} folders have history; lower --depth, or set --history=false`;
+      const text = `more than ${FOLDERS_MAX} folders have history; lower --depth, or omit --history`;
       throw new CommandFailure(ExitCode.error, text);
     }
   }

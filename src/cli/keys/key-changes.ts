@@ -3,7 +3,10 @@
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { binaryString } from "../../base/binary-string.ts";
 import { copyBytes } from "../../base/bytes.ts";
-import { OfflineError } from "../errors.ts";
+import type { KeyEvent } from "../../offline/archive/key-event.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
+import { compactedMeanwhile } from "./past.ts";
+import type { Selection } from "./selection.ts";
 
 /** The changed keys and their earlier values are held in memory. */
 const BYTES_MAX = 2 * 1024 ** 3;
@@ -15,39 +18,53 @@ export interface KeyChange {
   readonly before: Pick<KeyValue, "value" | "lease"> | undefined;
   /** The lease that the key had before its first change, and the revision of that change. */
   readonly first?: { readonly lease: bigint; readonly revision: number };
+  readonly isSelected: boolean;
   /** Of its last change. */
   revision: number;
   isDeleted: boolean;
 }
 
-/** What has happened to the keys of a range since a revision. Plain data, to pass between threads. */
-export interface KeyChanges {
-  /** The last revision of the mistake; 0 until the first change, which is then that one. */
+/** What has happened to the keys of a range since a revision. */
+export class KeyChanges {
+  /** The last revision of the mistake; 0 until the first change of a selected key, which is then that one. */
   untilRevision: number;
   /** By the key as a binary string. */
-  readonly keys: Map<string, KeyChange>;
-  bytes: number;
-}
+  readonly keys = new Map<string, KeyChange>();
+  readonly #selection: Selection;
+  #bytes = 0;
 
-/** Changes must come in order of their revisions. `previous` is called once per key. */
-export function addChange(
-  changes: KeyChanges,
-  { key, revision, isDeleted }: { key: Uint8Array; revision: number; isDeleted: boolean },
-  previous: () => KeyValue | undefined,
-): void {
-  changes.untilRevision ||= revision;
-  const name = binaryString(key);
-  const known = changes.keys.get(name);
-  if (known !== undefined) {
-    Object.assign(known, { revision, isDeleted });
-    return;
+  constructor(untilRevision: number, selection: Selection) {
+    this.untilRevision = untilRevision;
+    this.#selection = selection;
   }
-  const kv = previous();
-  const isMistake = kv !== undefined && revision <= changes.untilRevision;
-  const before = isMistake ? { value: copyBytes(kv.value), lease: kv.lease } : undefined;
-  const first = { lease: kv?.lease ?? 0n, revision };
-  changes.keys.set(name, { existed: kv !== undefined, before, first, revision, isDeleted });
-  changes.bytes += BYTES_PER_KEY + key.length + (before?.value.length ?? 0);
-  if (changes.bytes > BYTES_MAX)
-    throw new OfflineError("the changed keys exceed 2 GiB; undo longer prefixes, one at a time");
+
+  /** Events must come in order of their revisions. A key's first one must have its previous pair. */
+  add({ kv: { key, modRevision: revision, version }, isDeleted, previous }: KeyEvent): void {
+    const name = binaryString(key);
+    const known = this.keys.get(name);
+    const isSelected = known?.isSelected ?? this.#selection.has(name);
+    if (isSelected) this.untilRevision ||= revision;
+    if (known !== undefined) {
+      Object.assign(known, { revision, isDeleted });
+      return;
+    }
+    // A compaction removes it without an error.
+    if (previous === undefined && version !== 1) throw compactedMeanwhile(revision);
+    const isMistake = previous !== undefined && revision <= (this.untilRevision || revision);
+    const before = isMistake
+      ? { value: copyBytes(previous.value), lease: previous.lease }
+      : undefined;
+    const first = { lease: previous?.lease ?? 0n, revision };
+    const existed = previous !== undefined;
+    this.keys.set(name, { existed, before, first, isSelected, revision, isDeleted });
+    this.#bytes += BYTES_PER_KEY + key.length + (before?.value.length ?? 0);
+    if (this.#bytes > BYTES_MAX) {
+      const text = "the changed keys exceed 2 GiB; undo longer prefixes, one at a time";
+      throw new CommandFailure(ExitCode.error, text);
+    }
+  }
+
+  async addAll(batches: AsyncIterable<readonly KeyEvent[]>): Promise<void> {
+    for await (const events of batches) for (const event of events) this.add(event);
+  }
 }

@@ -6,7 +6,7 @@ import { openSession } from "../connect.ts";
 import { badArguments, ExitCode } from "../failures/exit-code.ts";
 import { type KeyRange, prefixRange } from "../key-range.ts";
 import type { KeySource } from "./key-source.ts";
-import { withKeys } from "./open-keys.ts";
+import { wantedKeys, withKeys } from "./open-keys.ts";
 import { Records } from "./records.ts";
 
 /** The context of a command that reads the keys with a prefix. */
@@ -26,10 +26,8 @@ export async function readPrefix(
   const session = await openSession(call);
   const records = await Records.open(call, session.format);
   const range = prefixRange(prefix);
-  const revision = call.values.counter("rev");
-  const snapshot = call.values.text("snapshot");
   try {
-    await withKeys(call, session, { range, revision, snapshot }, (source) =>
+    await withKeys(call, session, wantedKeys(call.values, range), (source) =>
       work({ source, records, prefix: encodeText(prefix), range }),
     );
   } finally {

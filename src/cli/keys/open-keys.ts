@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { Target } from "../../offline/archive/target.ts";
 import type { Call } from "../command.ts";
 import { durationMs, type Session, withClient } from "../connect.ts";
+import { badArguments } from "../failures/exit-code.ts";
+import type { FlagValues } from "../flags/flag.ts";
+import { type ArchiveFlags, archiveOf, recoveryTarget } from "../flags/recovery-flags.ts";
 import type { KeyRange } from "../key-range.ts";
+import { historyOf } from "./cluster-history.ts";
 import { clusterSource, readingOptions } from "./cluster-source.ts";
 import type { KeySource } from "./key-source.ts";
 
@@ -12,21 +17,50 @@ export interface Wanted {
   readonly revision: number;
   /** The snapshot file to read instead of a cluster; empty for none. */
   readonly snapshot: string;
+  /** The archive to read instead of a cluster, and the flag that has its target. */
+  readonly archive?: ArchiveFlags & { readonly target: Target; readonly flag: string };
 }
 
-/** Runs work on the keys of a cluster, or of the given snapshot. */
+/** The keys that the flags of `keyFlags` select. */
+export function wantedKeys(values: FlagValues, range: KeyRange): Wanted {
+  const [revision, snapshot, at] = [
+    values.counter("rev"),
+    values.ownText("snapshot"),
+    values.ownText("at"),
+  ];
+  const archive = archiveOf(values);
+  if (archive === undefined) {
+    // An unset shell variable must not select the cluster.
+    if (values.changed("from")) throw badArguments("--from is empty");
+    if (values.changed("at")) throw badArguments("--at needs --from");
+    return { range, revision, snapshot };
+  }
+  if (snapshot !== "") throw badArguments("--snapshot cannot be combined with --from");
+  if (values.changed("at") && revision !== 0) throw badArguments("set only one of --at and --rev");
+  const flag = revision === 0 ? "at" : "rev";
+  const target = recoveryTarget(values.changed("at") ? at : String(revision || "latest"), flag);
+  return { range, revision, snapshot, archive: { ...archive, target, flag: `--${flag}` } };
+}
+
+/** Runs work on the keys of a cluster, or of the given snapshot or archive. */
 export async function withKeys<T>(
   call: Call,
-  { options }: Session,
-  { range, revision, snapshot }: Wanted,
+  session: Session,
+  { range, revision, snapshot, archive }: Wanted,
   work: (source: KeySource) => Promise<T>,
 ): Promise<T> {
+  if (archive !== undefined) {
+    const { listArchive, sourceOf, withArchivedKeys } = await import("./archive-choice.ts");
+    const source = sourceOf(await listArchive(archive), archive.target, archive.flag);
+    return withArchivedKeys(call, source, work);
+  }
   if (snapshot !== "") {
     const { withSnapshot } = await import("./snapshot-source.ts");
     return withSnapshot(snapshot, revision, work);
   }
-  return withClient(readingOptions(options), async (client) => {
+  return withClient(readingOptions(session.options), async (client) => {
     const patienceMs = durationMs(call.values, "command-timeout");
-    return work(await clusterSource({ client, range, revision, patienceMs }));
+    const history = historyOf(call, session, client);
+    return work(await clusterSource({ client, range, revision, patienceMs, history }));
   });
 }

@@ -7,12 +7,13 @@ import {
   type WatchResponse,
 } from "../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../api/message-codec.ts";
-import { GrpcCode } from "../../api/rpc-errors.ts";
+import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
 import {
   type CallOptions,
   type Client,
   RpcError,
   statusDetails,
+  WATCH_DEADLINE_MS,
   WatchRefusedError,
   WatchSession,
 } from "../../client/index.ts";
@@ -27,13 +28,16 @@ const EARLY_PROGRESS = /^3\.5\.(\d|1[0-2])$/;
 export interface PastOptions extends CallOptions {
   /** For a server that reports progress too early: the history has ended after this long without a past event. */
   readonly quietMs?: number;
+  /** The cluster's revision, if the caller has just read it. */
+  readonly current?: number;
 }
 
 /**
  * The answers of a watch that starts in the past, up to the current revision. If the history is
  * compacted, it ends earlier with an answer that has the compact revision. A start among the
  * revisions that a restore skipped moves to the next one that exists.
- * @throws {RpcError} if nothing arrives until the deadline, which each response extends
+ * Commands use `ClusterHistory`, which limits how far back a watch starts.
+ * @throws {RpcError} if nothing arrives until the deadline, which each response extends up to `WATCH_DEADLINE_MS`
  */
 export async function* watchPast(
   client: Client,
@@ -45,7 +49,10 @@ export async function* watchPast(
   for await (const response of watchOnce(client, createRequest, options)) {
     const { compactRevision } = response;
     const mayBeSkipped = isFirst && compactRevision !== 0;
-    if (mayBeSkipped && (await oldestRevision(client, key, options)) <= startRevision) {
+    if (
+      mayBeSkipped &&
+      (await oldestRevision(client, key, { ...options, current: 0 })) <= startRevision
+    ) {
       yield* watchOnce(client, { ...createRequest, startRevision: compactRevision }, options);
       return;
     }
@@ -57,13 +64,12 @@ export async function* watchPast(
 async function* watchOnce(
   client: Client,
   createRequest: Init<WatchCreateRequest>,
-  { deadlineMs = Number.POSITIVE_INFINITY, quietMs = 0, ...options }: PastOptions,
+  { deadlineMs = Number.POSITIVE_INFINITY, quietMs = 0, current = 0, ...options }: PastOptions,
 ): AsyncGenerator<WatchResponse> {
   // Waiting for silence does not count against the timeout.
   deadlineMs += quietMs;
   const patienceMs = deadlineMs - Date.now();
-  let current = 0;
-  if ((createRequest.startRevision ?? 0) > 1) {
+  if (current === 0 && (createRequest.startRevision ?? 0) > 1) {
     // A watch that starts in the future gets no response to a progress request.
     const request = { key: createRequest.key ?? "" };
     const reading = { ...options, ...(Number.isFinite(deadlineMs) && { deadlineMs }) };
@@ -75,7 +81,11 @@ async function* watchOnce(
     if (current < (createRequest.startRevision ?? 0)) return;
   }
   const stop = new AbortController();
-  const session = new WatchSession(client, { ...options, signal: stop.signal });
+  const session = new WatchSession(client, {
+    ...options,
+    signal: stop.signal,
+    deadlineMs: Date.now() + Math.max(WATCH_DEADLINE_MS, patienceMs),
+  });
   let isLate = false;
   const timer = setInterval(() => {
     isLate = Date.now() >= deadlineMs;
@@ -127,12 +137,34 @@ export async function warnOfEarlyProgress(
   return true;
 }
 
-/** The oldest readable revision: etcd returns it only to watches that start earlier. */
+/** False if a revision has been compacted, or a restore has skipped it. */
+export async function isReadable(
+  client: Client,
+  key: Uint8Array | string,
+  revision: number,
+  options: CallOptions,
+  serializable = false,
+): Promise<boolean> {
+  const request = { key, revision, serializable, countOnly: true };
+  try {
+    await client.call(KVService.range, request, { ...options, repeatable: true, isOptional: true });
+    return true;
+  } catch (error) {
+    if (error instanceof RpcError && error.details === rpcErrors.compacted.message) return false;
+    throw error;
+  }
+}
+
+/**
+ * The oldest readable revision. etcd returns it only to a watch that starts earlier, and reads nothing for
+ * such a watch. Without a compaction, that watch would read the whole store.
+ */
 export async function oldestRevision(
   client: Client,
   key: Uint8Array | string,
   options: PastOptions,
 ): Promise<number> {
+  if (await isReadable(client, key, 1, options, true)) return 1;
   for await (const { compactRevision } of watchOnce(client, { key, startRevision: 1 }, options)) {
     if (compactRevision !== 0) return compactRevision;
     // The first answer is enough.

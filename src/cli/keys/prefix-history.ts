@@ -1,201 +1,280 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What has happened to a prefix since a point in time: from the cluster's history, and before that
-// from the archive.
+// What has happened to a prefix since a point in time: from the archive as far as it goes, and then from the
+// cluster's history. The two are joined only if they are one history.
 
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
-import type { Client } from "../../client/index.ts";
-import { readCatalog } from "../../offline/archive/catalog.ts";
-import { type ArchiveSource, timelineOfCluster } from "../../offline/archive/choose-timeline.ts";
-import { addChange, type KeyChanges } from "../../offline/archive/key-changes.ts";
-import { absenceWarnings, pointText, type Target } from "../../offline/archive/target.ts";
-import { runInWorker } from "../../offline/build/build-in-worker.ts";
-import type { ArchivedChanges } from "../../offline/build/replay-archive.ts";
-import { NodeDisk } from "../../platform/node-disk.ts";
-import type { Call } from "../command.ts";
-import type { Session } from "../connect.ts";
-import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
-import type { KeyRange } from "../key-range.ts";
-import { offline, offlineNow } from "../util/database.ts";
-import { longWork } from "../util/long-work.ts";
+import { binaryString } from "../../base/binary-string.ts";
+import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
+import { withinRateLimits } from "../../client/index.ts";
 import {
-  compactedMeanwhile,
-  oldestRevision,
-  type PastOptions,
-  warnOfEarlyProgress,
-  watchPast,
-} from "./past.ts";
+  type ArchiveSource,
+  isOfCluster,
+  timelineOfCluster,
+} from "../../offline/archive/choose-timeline.ts";
+import { absenceWarnings, pointText, type Target } from "../../offline/archive/target.ts";
+import { durationMs } from "../connect.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
+import { offlineNow } from "../util/database.ts";
+import { type Archive, withArchive } from "./archive.ts";
+import { covers, endOfArchive, isBefore, listArchive } from "./archive-choice.ts";
+import { type ClusterHistory, historyOf } from "./cluster-history.ts";
+import { clusterSource } from "./cluster-source.ts";
+import { KeyChanges } from "./key-changes.ts";
+import { pairsByKey } from "./key-source.ts";
+import { isReadable, warnOfEarlyProgress } from "./past.ts";
 import { RevisionTimes } from "./revision-times.ts";
-import { endOf } from "./snapshot-source.ts";
+import { type LiveRevisions, type Relation, relationOf } from "./same-history.ts";
+import { type UndoQuery, undoCommand } from "./undo-query.ts";
 
-const DELETE = 1;
 /** Releases that report progress too early serve a watch that is behind every 100 ms. */
 const EARLY_PROGRESS_QUIET_MS = 2000;
+const LATEST = { kind: "latest" } as const;
+const TWO_HISTORIES =
+  "the archive and the cluster have different histories, as after a restore or a loss of data";
 
-type Archive = Omit<ArchiveSource, "target">;
-
-/** The cluster, and the revisions of its own history. */
-interface Live {
-  readonly clusterId: bigint;
-  readonly oldest: number;
-  readonly current: number;
-}
-
-export interface HistoryQuery {
-  readonly call: Call;
-  readonly session: Session;
-  readonly client: Client;
-  readonly options: () => PastOptions;
-  readonly range: KeyRange;
-  readonly target: Exclude<Target, { kind: "latest" }>;
-  /** 0 for the first change after the target. */
-  readonly untilRevision: number;
-  /** `--deleted`: only keys that do not exist now are written. */
-  readonly isDeletedOnly: boolean;
-  /** Undefined to use only the cluster's history. */
-  readonly archive:
-    | {
-        readonly location: string;
-        readonly timeline: string;
-        readonly identities: readonly string[];
-      }
-    | undefined;
-}
-
-export interface PrefixHistory extends KeyChanges {
+export interface PrefixHistory {
   readonly targetRevision: number;
+  readonly changes: KeyChanges;
+  /** Whether every missing key comes back, so that it does not matter when it was deleted. */
+  readonly wantsAllKeys: boolean;
   /** What is uncertain about the target or the changes. */
   readonly warnings: readonly string[];
 }
 
-async function forServerVersion(query: HistoryQuery): Promise<HistoryQuery> {
-  const { call, client, options } = query;
-  if (!(await warnOfEarlyProgress(call, client, options(), true))) return query;
-  return { ...query, options: () => ({ ...options(), quietMs: EARLY_PROGRESS_QUIET_MS }) };
+/** An undo with the facts of its cluster. */
+interface Undo extends UndoQuery, LiveRevisions {
+  readonly clusterId: bigint;
+  readonly history: ClusterHistory;
+  readonly patienceMs: number;
+  readonly warnings: string[];
 }
 
-export async function prefixHistory(given: HistoryQuery): Promise<PrefixHistory> {
-  const { client, range, archive, target } = given;
-  const reading = { ...given.options(), repeatable: true };
-  const { header } = await client.call(KVService.range, { key: range.key }, reading);
-  const { clusterId = 0n, revision: current = 0 } = header ?? {};
-  const query = await forServerVersion(given);
-  const oldest = await oldestRevision(client, range.key, query.options());
-  const live = { clusterId, oldest, current };
-  if (archive === undefined) {
+export async function prefixHistory(query: UndoQuery): Promise<PrefixHistory> {
+  // The archive is listed first, so that its own cluster cannot have a lower revision.
+  const listed = query.archive && (await listArchive(query.archive));
+  const undo = await withClusterFacts(query);
+  if (listed === undefined) {
     const advice = "set --from to a backup directory with an archive";
-    return liveHistory(query, live, advice);
+    return liveHistory(undo, await liveTarget(undo, advice), advice);
   }
-  const { location, timeline, identities } = archive;
-  const all = await offline(readCatalog(new NodeDisk(), location));
-  const catalog = offlineNow(() => timelineOfCluster(all, clusterId, timeline));
-  const isArchived = catalog.bases.some(({ window }) =>
-    target.kind === "time" ? window.unixMs >= target.unixMs : window.revision >= target.revision,
-  );
-  // The archive has the more precise times.
-  if (isArchived && (target.kind === "time" || target.revision < oldest))
-    return archivedHistory(query, { catalog, identities }, live);
-  const [end] = catalog.bases.map(({ window }) => window).sort((a, b) => b.revision - a.revision);
+  const { target, oldest } = undo;
+  const catalog = offlineNow(() => timelineOfCluster(listed.all, undo.clusterId, listed.timeline));
+  const source = { catalog, target, identities: listed.identities };
+  if (listed.timeline === "") undo.warnings.push(...otherMeanings(source));
+  const end = endOfArchive(catalog);
   const extent = end ? `ends at ${pointText(end)}` : "has no backup yet";
   const advice = catalog.segments.some((each) => each.timeline === catalog.timeline)
-    ? `${location} ${extent}: try again after the next segment (--archive-interval), or with another member's directory`
-    : `${location} ${extent}, and has no segments: try again after the next one if the members have --archive, else load the keys from a backup`;
-  return liveHistory(query, live, advice);
+    ? `${catalog.location} ${extent}: try again after the next segment (--archive-interval), or with another member's directory`
+    : `${catalog.location} ${extent}, and has no segments: try again after the next one if the members have --archive, else load the keys from a backup`;
+  // The archive has the more precise times. If neither has the target, the archive explains why.
+  const isArchived =
+    catalog.bases.some((base) => covers(base, target)) ||
+    ((target.kind === "time" || target.revision < oldest) &&
+      catalog.bases.some(({ window }) => !isBefore(window, target)));
+  if (isArchived)
+    return withArchive(query.call, (archive) => archivedHistory(undo, archive, source, advice));
+  const targetRevision = await liveTarget(undo, advice);
+  if (end !== undefined) await checkUnusedArchive(undo, source, targetRevision, end.revision);
+  return liveHistory(undo, targetRevision, advice);
+}
+
+async function withClusterFacts(query: UndoQuery): Promise<Undo> {
+  const { call, session, client, range, options } = query;
+  const reading = { ...options(), repeatable: true };
+  const { header } = await client.call(KVService.range, { key: range.key }, reading);
+  const { clusterId = 0n, revision: current = 0 } = header ?? {};
+  const isEarly = await warnOfEarlyProgress(call, client, options(), true);
+  const history = historyOf(call, session, client, isEarly ? EARLY_PROGRESS_QUIET_MS : 0);
+  const oldest = await history.oldest(range.key);
+  const patienceMs = durationMs(call.values, "command-timeout");
+  return { ...query, clusterId, current, oldest, history, patienceMs, warnings: [] };
+}
+
+/** A restore without a bump uses revisions again, so a revision can also mean the lost state. */
+function otherMeanings({ catalog: { timelines, timeline }, target }: ArchiveSource): string[] {
+  const { origin } = timelines.find((each) => each.timeline === timeline) ?? {};
+  if (target.kind !== "revision" || target.revision <= (origin?.revision ?? 0)) return [];
+  return timelines
+    .filter((each) => each.timeline !== timeline)
+    .filter(
+      (each) => each.lowestRevision <= target.revision && target.revision <= each.highestRevision,
+    )
+    .map(
+      (each) =>
+        `revision ${target.revision} is also in timeline ${each.timeline}, which this cluster does not continue; ` +
+        `for the keys of that timeline, use --deleted --timeline ${each.timeline}`,
+    );
 }
 
 /** @param advice what to do if the cluster's history does not have the target */
-async function liveHistory(query: HistoryQuery, live: Live, advice: string) {
-  const { target, session, untilRevision } = query;
-  const { oldest, current } = live;
-  const other = query.archive
-    ? `--to REVISION; ${advice}`
-    : "--to REVISION or --from BACKUP_DIRECTORY";
-  const { revision: targetRevision, latest } =
-    target.kind === "revision"
-      ? { revision: target.revision, latest: target.revision }
-      : await RevisionTimes.with(session.options, (times) =>
-          times.revisionsAt(target.unixMs, other),
-        );
-  if (targetRevision > current)
-    throw failure(`revision ${targetRevision} is after the current one, ${current}`);
-  if (targetRevision < oldest) {
+async function liveTarget(undo: Undo, advice: string): Promise<number> {
+  const { client, range, oldest, current } = undo;
+  const revision = await liveRevision(undo, undo.target, "--to", advice);
+  if (revision > current)
+    throw failure(`revision ${revision} is after the current one, ${current}`);
+  if (revision < oldest)
     throw failure(
-      `revision ${targetRevision} has been compacted; the oldest one available is ${oldest}; ${advice}`,
+      `revision ${revision} has been compacted; the oldest one available is ${oldest}; ${advice}`,
     );
-  }
-  const changes = { untilRevision, keys: new Map(), bytes: 0 };
-  await addLiveChanges(query, changes, targetRevision);
-  return { ...changes, targetRevision, warnings: absenceWarnings(target, targetRevision, latest) };
+  if (!(await isReadable(client, range.key, revision, undo.options())))
+    throw failure(
+      `revision ${revision} has been compacted, or a restore has skipped it; to bring back the keys that a restore ` +
+        "has lost, use --deleted with --from and the earlier --timeline",
+    );
+  return revision;
 }
 
-async function archivedHistory(query: HistoryQuery, archive: Archive, live: Live) {
-  const { oldest } = live;
-  const { target, changes, lastRevision, problem } = await fromArchive(query, archive, oldest);
-  const { warnings } = target;
-  const history = { ...changes, targetRevision: target.revision, warnings };
-  if (problem === undefined) {
-    await addLiveChanges(query, history, lastRevision);
-    return history;
+async function liveRevision(undo: Undo, target: Target, flag: string, advice: string) {
+  if (target.kind !== "time") return target.kind === "latest" ? Infinity : target.revision;
+  const other = undo.archive
+    ? `${flag} REVISION; ${advice}`
+    : `${flag} REVISION or --from BACKUP_DIRECTORY`;
+  const { revision, latest } = await RevisionTimes.with(undo.session.options, (times) =>
+    times.revisionsAt(target.unixMs, other),
+  );
+  undo.warnings.push(...absenceWarnings(target, revision, latest, flag));
+  return revision;
+}
+
+async function liveHistory(undo: Undo, targetRevision: number, advice: string) {
+  const { until, range, history, selection } = undo;
+  const untilRevision = until ? await liveRevision(undo, until, "--until", advice) : 0;
+  const changes = new KeyChanges(untilRevision, selection);
+  await changes.addAll(history.changes(range, targetRevision, true));
+  return resultOf(undo, targetRevision, changes);
+}
+
+/** The undo needs only the cluster's history, but the user may have taken the target from another one. */
+async function checkUnusedArchive(
+  undo: Undo,
+  source: ArchiveSource,
+  revision: number,
+  end: number,
+) {
+  const relation = await withArchive(undo.call, async (archive) => {
+    await archive.open({ ...source, target: LATEST });
+    return relationOf(archive, end, undo, undo);
+  }).catch((error: unknown) => {
+    if (!(error instanceof CommandFailure)) throw error;
+    undo.warnings.push(`the archive could not be compared with the cluster: ${error.message}`);
+  });
+  if (relation?.kind !== "different") return;
+  const problem = `${TWO_HISTORIES}: ${relation.evidence}. The archive lacks revision ${revision}`;
+  const lost = `To bring back the keys that the archive has last, run: ${undoCommand(undo, { words: `--deleted --prefix --to ${end}` })}`;
+  if (revision <= end) throw failure(`${problem}; omit --from to use the cluster's. ${lost}`);
+  undo.warnings.push(`${problem}, so this undo uses only the cluster's history. ${lost}`);
+}
+
+async function archivedHistory(
+  undo: Undo,
+  archive: Archive,
+  source: ArchiveSource,
+  advice: string,
+) {
+  const { until, range, history, oldest, isDeletedOnly, warnings } = undo;
+  const { revision: targetRevision, ...opened } = await archive.open(source).catch((error) => {
+    if (!(error instanceof CommandFailure)) throw error;
+    const isLive = undo.target.kind === "revision" && undo.target.revision >= oldest;
+    throw isLive
+      ? failure(`${error.message}; without --from, an undo uses only the cluster's history`)
+      : error;
+  });
+  warnings.push(...opened.warnings);
+  const { changes, isUntilOpen } = await archivedChanges(undo, archive);
+  const highest = endOfArchive(source.catalog)?.revision ?? 0;
+  const relation = await relationOf(archive, highest, undo, undo);
+  const separation = separationOf(undo, source, archive.revision, relation, changes);
+  if (separation !== undefined) {
+    const deleted = undoCommand(undo, { words: `--deleted --prefix --to ${targetRevision}` });
+    if (!isDeletedOnly)
+      throw failure(
+        `not changed: ${separation}. To bring back the keys of revision ${targetRevision} that are missing now, run: ${deleted}`,
+      );
+    warnings.push(
+      `${separation}. This undo brings back only missing keys; etcdx ctl diff --from DIR --from-rev ${targetRevision} shows those with other values`,
+    );
+    if (changes.untilRevision >= archive.revision) changes.untilRevision = Infinity;
+  } else if (isUntilOpen && until !== undefined) {
+    const isIdle = archive.revision === undo.current;
+    changes.untilRevision = isIdle
+      ? undo.current
+      : await liveRevision(undo, until, "--until", advice);
   }
-  // It has every key of the target. The cluster's history would add keys that were created in the gap.
-  if (wantsAllKeys(query)) return history;
-  const unknown = `the changes in revisions ${lastRevision + 1} to ${oldest} are unknown: ${problem}`;
-  if (changes.untilRevision === 0 || changes.untilRevision > lastRevision)
+  const result = resultOf(undo, targetRevision, changes);
+  if (relation.kind === "same")
+    await changes.addAll(history.changes(range, archive.revision, true));
+  // The cluster's history would add keys that did not exist at the target.
+  else if (separation !== undefined || result.wantsAllKeys)
+    await withinRateLimits({}, () => addMissingKeys(undo, archive, changes));
+  else await addChangesAfterGap(undo, archive, changes);
+  return result;
+}
+
+/** All changes up to the end of the archive. `isUntilOpen`: it ends before the time of `--until`. */
+async function archivedChanges({ until, range, selection, warnings }: Undo, archive: Archive) {
+  const given = until?.kind === "revision" ? until.revision : Infinity;
+  const changes = new KeyChanges(until === undefined ? 0 : given, selection);
+  if (until?.kind === "time") {
+    await changes.addAll(archive.changes(range, until, "previous"));
+    if (archive.obstacle !== undefined) return { changes, isUntilOpen: true };
+    changes.untilRevision = archive.revision;
+    warnings.push(...(await archive.warningsAt(until, "--until")));
+  }
+  await changes.addAll(archive.changes(range, LATEST, "previous"));
+  return { changes, isUntilOpen: false };
+}
+
+/** Why the cluster's history must not be joined to the archive's; undefined if it may. */
+function separationOf(
+  { oldest, clusterId, isDeletedOnly }: Undo,
+  { catalog }: ArchiveSource,
+  revision: number,
+  relation: Relation,
+  { untilRevision }: KeyChanges,
+): string | undefined {
+  if (relation.kind === "same") return undefined;
+  if (relation.kind === "different") return `${TWO_HISTORIES}: ${relation.evidence}`;
+  const wasRestored = oldest - revision > REVISIONS_AHEAD / 2 || !isOfCluster(catalog, clusterId);
+  if (wasRestored && relation.sharedRevision < Math.min(untilRevision || Infinity, revision))
+    return "the cluster has been restored or replaced, and its keys do not show that it has the archive's history";
+  // Without --until, --deleted needs no history. A longer undo fails with a better message in the gap.
+  if (relation.isDisjoint && !isDeletedOnly && untilRevision > 0 && untilRevision <= revision)
+    return `the cluster has none of the keys of the archive's revision ${revision}, and may have another history`;
+  return undefined;
+}
+
+/** Adds the keys that the archive has unchanged since the target, and that the cluster has lost or replaced. */
+async function addMissingKeys(undo: Undo, archive: Archive, changes: KeyChanges): Promise<void> {
+  const present = await clusterSource({ ...undo, revision: 0 });
+  for await (const { key, one, other } of pairsByKey(archive, present, undo.range)) {
+    if (one === undefined || one.createRevision === other?.createRevision) continue;
+    if (changes.keys.has(binaryString(key))) continue;
+    changes.add({ kv: { ...one, modRevision: archive.revision }, previous: one, isDeleted: false });
+  }
+}
+
+async function addChangesAfterGap(undo: Undo, archive: Archive, changes: KeyChanges) {
+  const { range, history, warnings } = undo;
+  // A compaction may have followed the first reading.
+  const oldest = await history.oldest(range.key);
+  const unknown = `the changes in revisions ${archive.revision + 1} to ${oldest} are unknown: ${archive.obstacle?.reason}`;
+  if (changes.untilRevision === 0 || changes.untilRevision > archive.revision)
     throw failure(
       `${unknown}; try again after the next segment, or with another member's archive. --deleted without --until needs only the state at --to`,
     );
-  await addLiveChanges(query, history, oldest);
-  return {
-    ...history,
-    warnings: [...warnings, `${unknown}; a key that was deleted again in them is restored`],
-  };
+  await changes.addAll(history.changes(range, oldest, true));
+  warnings.push(
+    `${unknown}; a key that was deleted again in them is restored, and it is not proven that the cluster has the archive's history`,
+  );
 }
 
-/** Whether every missing key comes back, so that it does not matter when it was deleted. */
-export function wantsAllKeys({ isDeletedOnly, untilRevision }: HistoryQuery): boolean {
-  return isDeletedOnly && untilRevision === Number.POSITIVE_INFINITY;
-}
-
-async function fromArchive(
-  query: HistoryQuery,
-  archive: Archive,
-  liveRevision: number,
-): Promise<ArchivedChanges> {
-  const { call, range, target, untilRevision } = query;
-  const wanted = { key: range.key, end: endOf(range.key, range.rangeEnd), untilRevision };
-  const source = { ...archive, target };
-  let result: unknown;
-  await longWork(call, { isOfEtcd: false }, async (hooks) => {
-    const directory = mkdtempSync(join(tmpdir(), "etcdx-undo-"));
-    const job = { kind: "changes", spelling: [], source, directory, liveRevision } as const;
-    try {
-      result = await runInWorker({ ...job, ...wanted, wantsAllKeys: wantsAllKeys(query) }, hooks);
-    } finally {
-      rmSync(directory, { recursive: true, force: true });
-    }
-  });
-  return result as ArchivedChanges;
-}
-
-async function addLiveChanges(query: HistoryQuery, changes: KeyChanges, after: number) {
-  const { client, range, options } = query;
-  const request = { ...range, startRevision: after + 1, prevKv: true };
-  for await (const { events, compactRevision } of watchPast(client, request, options())) {
-    if (compactRevision !== 0) throw compactedMeanwhile(compactRevision);
-    for (const { type, kv, prevKv } of events) {
-      if (kv === undefined) continue;
-      const change = { key: kv.key, revision: kv.modRevision, isDeleted: type === DELETE };
-      const previous = () => {
-        // A compaction removes it without an error.
-        if (prevKv === undefined && kv.version !== 1) throw compactedMeanwhile(kv.modRevision);
-        return prevKv;
-      };
-      offlineNow(() => addChange(changes, change, previous));
-    }
-  }
+function resultOf(undo: Undo, targetRevision: number, changes: KeyChanges): PrefixHistory {
+  const { until, isDeletedOnly, warnings } = undo;
+  if (until?.kind === "time" && changes.untilRevision <= targetRevision)
+    throw failure(`no write lies between --to, which is revision ${targetRevision}, and --until`);
+  const wantsAllKeys = isDeletedOnly && changes.untilRevision === Infinity;
+  return { targetRevision, changes, wantsAllKeys, warnings };
 }
 
 function failure(text: string): CommandFailure {

@@ -8,10 +8,9 @@ import {
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { binaryString } from "../../base/binary-string.ts";
-import { type CallOptions, type Client, RpcError } from "../../client/index.ts";
+import { type CallOptions, type Client, RpcError, WATCH_BACKLOG_MAX } from "../../client/index.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
-import { oldestRevision } from "./past.ts";
-import { keyVersions } from "./versions.ts";
+import type { ClusterHistory } from "./cluster-history.ts";
 
 type Caller = Pick<Client, "call">;
 
@@ -20,23 +19,24 @@ const LOCK_SUFFIX_BYTES = 18;
 
 /** What a key had before its last change, or at a revision; undefined if it did not exist. */
 export async function lastVersionBefore(
-  client: Client,
-  now: KeyValue | undefined,
+  history: ClusterHistory,
+  now: { readonly kv: KeyValue | undefined; readonly current: number },
   key: Uint8Array,
   revision: number,
-  options: CallOptions,
 ): Promise<KeyValue | undefined> {
-  const at = revision || (now?.modRevision ?? (await deletedAt(client, key, options))) - 1;
-  const request = { key, revision: at };
-  return (await client.call(KVService.range, request, { ...options, repeatable: true })).kvs[0];
+  const at = revision || (now.kv?.modRevision ?? (await deletedAt(history, key, now.current))) - 1;
+  return (await history.read(key, at)).kv;
 }
 
-/** The revision of the last deletion of a key that does not exist. */
-async function deletedAt(client: Client, key: Uint8Array, options: CallOptions): Promise<number> {
-  const oldest = await oldestRevision(client, key, options);
-  let last = 0;
-  for await (const { revision } of keyVersions(client, key, oldest, options)) last = revision;
-  if (last > 0) return last;
+/** The revision of the last deletion of a key that does not exist. A recent one needs no snapshot. */
+async function deletedAt(history: ClusterHistory, key: Uint8Array, current: number) {
+  const oldest = await history.oldest(key);
+  for (const start of new Set([Math.max(oldest, current - WATCH_BACKLOG_MAX / 2), oldest])) {
+    let last = 0;
+    for await (const events of history.changes({ key }, start))
+      last = events.at(-1)?.kv.modRevision ?? last;
+    if (last > 0) return last;
+  }
   const text = `the key does not exist, and did not since revision ${oldest}, the oldest available`;
   throw new CommandFailure(ExitCode.error, text);
 }

@@ -20,6 +20,7 @@ type Member = Pick<Client, "call">;
  */
 export class RevisionTimes {
   #members: readonly Member[];
+  #hasUpstream = false;
 
   constructor(members: readonly Member[]) {
     this.#members = members;
@@ -38,6 +39,12 @@ export class RevisionTimes {
     } finally {
       for (const client of clients) client.close();
     }
+  }
+
+  /** Whether the members that respond are all etcdx. */
+  async areOfEtcdx(): Promise<boolean> {
+    const { answers } = await this.#ask({});
+    return answers.length > 0 && !this.#hasUpstream;
   }
 
   /** The time of each revision in milliseconds since 1970; 0 if no member knows it. */
@@ -98,6 +105,7 @@ export class RevisionTimes {
         return [member];
       } catch (error) {
         if (!(error instanceof RpcError)) throw error;
+        this.#hasUpstream ||= error.code === GrpcCode.unimplemented;
         if (problem === undefined || problem.code === GrpcCode.unimplemented) problem = error;
         return [];
       }

@@ -4,7 +4,7 @@ import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import { type SnapshotKeys, withSnapshotKeys } from "../../offline/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
-import { behind, type KeyRange } from "../key-range.ts";
+import { type KeyRange, spanOf } from "../key-range.ts";
 import { offline } from "../util/database.ts";
 import type { KeySource } from "./key-source.ts";
 
@@ -38,8 +38,8 @@ class SnapshotSource implements KeySource {
     return this.#keys.revision;
   }
 
-  async *superseded({ key: from, rangeEnd }: KeyRange) {
-    const end = endOf(from, rangeEnd);
+  async *superseded(range: KeyRange) {
+    const { key: from, end } = spanOf(range);
     for (const { key, value } of this.#keys.superseded()) {
       const isInRange =
         compareBytes(key, from) >= 0 && (end === undefined || compareBytes(key, end) < 0);
@@ -47,21 +47,12 @@ class SnapshotSource implements KeySource {
     }
   }
 
-  async *pieces(
-    { key, rangeEnd }: KeyRange,
-    namesOnly = false,
-  ): AsyncGenerator<readonly KeyValue[]> {
-    const end = endOf(key, rangeEnd);
+  async *pieces(range: KeyRange, namesOnly = false): AsyncGenerator<readonly KeyValue[]> {
+    const { key, end } = spanOf(range);
     for (let place = this.#keys.place(key); ; place += PIECE) {
       const kvs = this.#keys.read(place, { end, limit: PIECE, namesOnly });
       if (kvs.length > 0) yield kvs;
       if (kvs.length < PIECE) return;
     }
   }
-}
-
-/** The end of a range: one zero byte means no end, an empty one only the key itself. */
-export function endOf(key: Uint8Array, rangeEnd: Uint8Array | undefined): Uint8Array | undefined {
-  if (rangeEnd === undefined || rangeEnd.length === 0) return behind(key);
-  return rangeEnd.length === 1 && rangeEnd[0] === 0 ? undefined : rangeEnd;
 }

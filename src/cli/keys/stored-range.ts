@@ -9,34 +9,50 @@ import {
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import type { Init } from "../../api/message-codec.ts";
 import { compareBytes, EMPTY_BYTES } from "../../base/bytes.ts";
-import { withSnapshot } from "./snapshot-source.ts";
+import type { Call } from "../command.ts";
+import type { Session } from "../connect.ts";
+import { badArguments } from "../failures/exit-code.ts";
+import type { KeySource } from "./key-source.ts";
+import { wantedKeys, withKeys } from "./open-keys.ts";
 
-/** The answer of a server to a range request, from a snapshot file. */
-export function rangeOfSnapshot(path: string, init: Init<RangeRequest>): Promise<RangeResponse> {
-  // The request as a server reads it, with default values.
-  const request = RangeRequest.decode(RangeRequest.encode(init));
+/** The answer of a server to a range request, from a snapshot or an archive. */
+export function storedRange(call: Call, session: Session, init: Init<RangeRequest>) {
+  const wanted = wantedKeys(call.values, withDefaults(init));
+  const served = ["consistency", "stream"].find((name) => call.values.changed(name));
+  if (served !== undefined)
+    throw badArguments(
+      `--${served} cannot be combined with --${wanted.archive ? "from" : "snapshot"}`,
+    );
+  return withKeys(call, session, wanted, (source) => rangeOf(source, init));
+}
+
+/** The request as a server reads it. */
+function withDefaults(init: Init<RangeRequest>): RangeRequest {
+  return RangeRequest.decode(RangeRequest.encode(init));
+}
+
+export async function rangeOf(source: KeySource, init: Init<RangeRequest>): Promise<RangeResponse> {
+  const request = withDefaults(init);
   const { limit, sortTarget, keysOnly } = request;
-  return withSnapshot(path, request.revision, async (source) => {
-    const range = { key: request.key, rangeEnd: request.rangeEnd };
-    const kvs: KeyValue[] = [];
-    let count = 0;
-    for await (const page of source.pieces(range)) {
-      count += page.length;
-      if (!request.countOnly) for (const kv of page) if (isWanted(kv, request)) kvs.push(kv);
-    }
-    const isSorted = request.sortOrder !== SortOrder.NONE || sortTarget !== SortTarget.KEY;
-    if (isSorted) kvs.sort(order(request));
-    const most = limit > 0 ? limit : kvs.length;
-    const header = { clusterId: 0n, memberId: 0n, revision: source.revision, raftTerm: 0 };
-    const shown = kvs.slice(0, most);
-    // Unless it sorts by value, a server takes the keys from its index, which has no leases.
-    const omitted = { value: EMPTY_BYTES, ...(sortTarget !== SortTarget.VALUE && { lease: 0n }) };
-    return RangeResponse.create({
-      header,
-      kvs: keysOnly ? shown.map((kv) => ({ ...kv, ...omitted })) : shown,
-      more: kvs.length > most,
-      count,
-    });
+  const range = { key: request.key, rangeEnd: request.rangeEnd };
+  const kvs: KeyValue[] = [];
+  let count = 0;
+  for await (const page of source.pieces(range)) {
+    count += page.length;
+    if (!request.countOnly) for (const kv of page) if (isWanted(kv, request)) kvs.push(kv);
+  }
+  const isSorted = request.sortOrder !== SortOrder.NONE || sortTarget !== SortTarget.KEY;
+  if (isSorted) kvs.sort(order(request));
+  const most = limit > 0 ? limit : kvs.length;
+  const header = { clusterId: 0n, memberId: 0n, revision: source.revision, raftTerm: 0 };
+  const shown = kvs.slice(0, most);
+  // Unless it sorts by value, a server takes the keys from its index, which has no leases.
+  const omitted = { value: EMPTY_BYTES, ...(sortTarget !== SortTarget.VALUE && { lease: 0n }) };
+  return RangeResponse.create({
+    header,
+    kvs: keysOnly ? shown.map((kv) => ({ ...kv, ...omitted })) : shown,
+    more: kvs.length > most,
+    count,
   });
 }
 

@@ -4,21 +4,25 @@ import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { binaryString, bytesOf } from "../../base/binary-string.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import { withinRateLimits } from "../../client/index.ts";
-import type { KeyChange } from "../../offline/archive/key-changes.ts";
 import { commandDeadline } from "../connect.ts";
 import { behind } from "../key-range.ts";
 import { leaseHex } from "../print/lease-hex.ts";
 import { clusterSource } from "./cluster-source.ts";
+import type { KeyChange } from "./key-changes.ts";
 import { eachPair } from "./key-source.ts";
-import { type HistoryQuery, type PrefixHistory, wantsAllKeys } from "./prefix-history.ts";
+import type { PrefixHistory } from "./prefix-history.ts";
 import { hasExpired, isLockKey } from "./restore-key.ts";
+import type { UndoQuery } from "./undo-query.ts";
 
 export const LOCK = "a lock or election";
 
 /** The leases that are looked up only for `staysDeleted`, since each takes a round trip. */
 export const WARNING_LEASES_MAX = 32;
 
-type Action = "restore" | "delete" | "keep" | "skip";
+/** Of a key that was written after the history had been read. */
+const UNKNOWN_CHANGE = { existed: false, before: undefined, revision: 0, isDeleted: false };
+
+type Action = "restore" | "delete" | "keep" | "skip" | "exclude";
 
 export interface Step {
   readonly name: string;
@@ -29,19 +33,26 @@ export interface Step {
   readonly staysDeleted: boolean;
   /** If not, `staysDeleted` takes the lease for alive. */
   readonly isLeaseKnown: boolean;
+  /** The revision at which the mistake changed the key; 0 if it did not, or if the key is gone. */
+  readonly mistakeRevision: number;
   action: Action;
   reason: string | undefined;
 }
 
 /** What to do with each key that differs from the target, in key order. */
-export async function plan(query: HistoryQuery, history: PrefixHistory): Promise<Step[]> {
-  const { call, client, range, options } = query;
-  const unseen = new Map(history.keys);
+export async function plan(query: UndoQuery, history: PrefixHistory): Promise<Step[]> {
+  const { call, client, range, options, selection, isDeletedOnly } = query;
+  const unseen = new Map(history.changes.keys);
   const steps: Step[] = [];
   const expired = new Map([[0n, false]]);
   // With `--until`, no warning needs `staysDeleted`.
-  let lookupsLeft = query.untilRevision === 0 ? WARNING_LEASES_MAX : 0;
+  let lookupsLeft = query.until === undefined ? WARNING_LEASES_MAX : 0;
   const add = async (name: string, change: KeyChange, now?: KeyValue): Promise<void> => {
+    const decideFor = isDeletedOnly ? decideDeleted : decide;
+    if (!change.isSelected) {
+      if (isWrite(decideFor(change, now, history, false))) steps.push(excluded(query, name));
+      return;
+    }
     const lease = (now === undefined ? change.first : change.before)?.lease ?? 0n;
     if (!expired.has(lease) && (change.before !== undefined || lookupsLeft-- > 0))
       expired.set(lease, await hasExpired(client, lease, options()));
@@ -49,15 +60,16 @@ export async function plan(query: HistoryQuery, history: PrefixHistory): Promise
     const dropsLease = isExpired && call.values.bool("drop-expired-leases");
     const before = change.before && dropsLease ? { ...change.before, lease: 0n } : change.before;
     const lacksLease = isExpired && !dropsLease;
-    const decision = query.isDeletedOnly
-      ? decideDeleted({ ...change, before }, now, history, lacksLease, wantsAllKeys(query))
-      : decide({ ...change, before }, now, history, lacksLease);
+    const decision = decideFor({ ...change, before }, now, history, lacksLease);
     if (decision === undefined) return;
     // Creating such a key blocks the lock, and deleting one gives it a second holder.
     const lockLease = now === undefined ? lease : before === undefined ? now.lease : 0n;
     const isLock = isLockKey(bytesOf(name), lockLease) && !call.values.bool("include-locks");
     const staysDeleted = now === undefined && decision.action === "keep" && !lacksLease && !isLock;
-    const facts = { name, before, staysDeleted, isLeaseKnown: expired.has(lease) };
+    const { revision: firstRevision = 0 } = change.first ?? {};
+    const isMistake = !isDeletedOnly && firstRevision <= history.changes.untilRevision;
+    const mistakeRevision = isMistake && (now || isWrite(decision)) ? firstRevision : 0;
+    const facts = { name, before, staysDeleted, isLeaseKnown: expired.has(lease), mistakeRevision };
     const step = { ...facts, modRevision: now?.modRevision ?? 0, ...decision };
     if (isWrite(step) && isLock) steps.push({ ...step, action: "skip", reason: LOCK });
     else steps.push(step);
@@ -74,18 +86,24 @@ export async function plan(query: HistoryQuery, history: PrefixHistory): Promise
       unseen.delete(name);
       if (change !== undefined) await add(name, change, now);
       else if (now.modRevision > history.targetRevision)
-        await add(name, { existed: false, before: undefined, revision: 0, isDeleted: false }, now);
+        await add(name, { ...UNKNOWN_CHANGE, isSelected: selection.has(name) }, now);
     }
   });
   for (const [name, change] of unseen) await add(name, change);
   return steps.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
+function excluded({ selection }: UndoQuery, name: string): Step {
+  const reason = selection.isClusterWide(name) ? "cluster-wide" : undefined;
+  const facts = { modRevision: 0, mistakeRevision: 0, staysDeleted: false, isLeaseKnown: false };
+  return { ...facts, name, before: undefined, action: "exclude", reason };
+}
+
 /** Undefined for a key that already is as it was, such as after an interrupted run. */
 function decide(
   { before, existed, revision, isDeleted }: KeyChange,
   now: KeyValue | undefined,
-  { untilRevision }: PrefixHistory,
+  { changes: { untilRevision } }: PrefixHistory,
   isLeaseExpired: boolean,
 ): Pick<Step, "action" | "reason"> | undefined {
   if (now === undefined && !existed) return undefined;
@@ -107,11 +125,10 @@ function decideDeleted(
   now: KeyValue | undefined,
   history: PrefixHistory,
   isLeaseExpired: boolean,
-  wantsAll: boolean,
 ): ReturnType<typeof decide> {
   const { existed, first, revision, isDeleted } = change;
   const decision = decide(
-    { ...change, isDeleted: isDeleted || wantsAll },
+    { ...change, isDeleted: isDeleted || history.wantsAllKeys },
     now,
     history,
     isLeaseExpired,
@@ -127,6 +144,6 @@ function decideDeleted(
   return { ...decision, reason: [changed, deleted, decision.reason].filter(Boolean).join(", ") };
 }
 
-export function isWrite({ action }: Step): boolean {
-  return action === "restore" || action === "delete";
+export function isWrite(step: Pick<Step, "action"> | undefined): boolean {
+  return step?.action === "restore" || step?.action === "delete";
 }

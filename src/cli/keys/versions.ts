@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { KVService, type WatchCreateRequest } from "../../api/gen/etcdserverpb.ts";
-import type { Init } from "../../api/message-codec.ts";
-import type { CallOptions, Client } from "../../client/index.ts";
-import { compactedMeanwhile, watchPast } from "./past.ts";
-import { RevisionTimes } from "./revision-times.ts";
+import type { KeyEvent } from "../../offline/archive/key-event.ts";
+import type { KeyRange } from "../key-range.ts";
+import type { ClusterHistory } from "./cluster-history.ts";
+import type { RevisionTimes } from "./revision-times.ts";
 
 /** A version of a key. */
 export interface KeyVersion {
@@ -14,43 +13,34 @@ export interface KeyVersion {
   readonly version: number;
   /** When it came, in milliseconds since 1970; 0 if that is not known. */
   readonly timeMs: number;
+  /** Whether it may be much older than its time. */
+  readonly isLate: boolean;
   readonly value: Uint8Array | undefined;
 }
 
-/** The state at the oldest revision, then every later change, with the times that `times` knows. */
-export async function* keyVersions(
-  client: Client,
-  key: Uint8Array,
-  oldest: number,
-  options: CallOptions,
-  times = new RevisionTimes([]),
-): AsyncGenerator<KeyVersion> {
-  const request = { key, revision: oldest };
-  const { kvs } = await client.call(KVService.range, request, { ...options, repeatable: true });
-  for (const { modRevision, version, value } of kvs) {
-    const [timeMs = 0] = await times.of([modRevision]);
-    yield { key, revision: modRevision, version, value, timeMs };
-  }
-  yield* changesAfter(client, { key }, oldest, options, times);
+export function versionOf(event: KeyEvent, timeMs = event.timeMs ?? 0): KeyVersion {
+  const { kv, isDeleted, isLate = false } = event;
+  const { key, modRevision: revision, version } = kv;
+  return { key, revision, version, timeMs, isLate, value: isDeleted ? undefined : kv.value };
 }
 
-/** The changes of a key or a range of keys after a revision, with the times that `times` knows. */
-export async function* changesAfter(
-  client: Client,
-  range: Init<Pick<WatchCreateRequest, "key" | "rangeEnd">>,
+/** The events as versions, with the times that `times` knows. */
+export async function withTimes(events: readonly KeyEvent[], times: RevisionTimes) {
+  const timesMs = await times.of(events.map(({ kv }) => kv.modRevision));
+  return events.map((event, at) => versionOf(event, timesMs[at]));
+}
+
+/** The changes after a revision. For a single key, its state at that revision comes first. */
+export async function* versionsAfter(
+  history: ClusterHistory,
+  range: KeyRange,
   revision: number,
-  options: CallOptions,
   times: RevisionTimes,
 ): AsyncGenerator<KeyVersion> {
-  const createRequest = { ...range, startRevision: revision + 1 };
-  for await (const { events, compactRevision } of watchPast(client, createRequest, options)) {
-    if (compactRevision !== 0) throw compactedMeanwhile(compactRevision);
-    const timesMs = await times.of(events.map(({ kv }) => kv?.modRevision ?? 0));
-    for (const [at, { type, kv }] of events.entries()) {
-      if (kv === undefined) continue;
-      const { key, modRevision, version } = kv;
-      const value = type === 1 ? undefined : kv.value;
-      yield { key, revision: modRevision, version, value, timeMs: timesMs[at] ?? 0 };
-    }
-  }
+  const { kv } = range.rangeEnd?.length
+    ? { kv: undefined }
+    : await history.read(range.key, revision);
+  if (kv !== undefined) yield* await withTimes([{ kv, isDeleted: false }], times);
+  for await (const events of history.changes(range, revision))
+    yield* await withTimes(events, times);
 }

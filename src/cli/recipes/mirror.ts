@@ -11,8 +11,11 @@ import { rpcErrors } from "../../api/rpc-errors.ts";
 import { type ByteText, decodeBytes, encodeText } from "../../base/byte-text.ts";
 import { type Client, RpcError, WatchStream } from "../../client/index.ts";
 import { prefixRange } from "../key-range.ts";
+import type { ClusterHistory } from "../keys/cluster-history.ts";
 
 const PAGE_KEYS = 1000;
+/** Each round may download a snapshot. A destination that is slower than the source never catches up. */
+const CATCH_UP_ROUNDS_MAX = 3;
 
 export interface MirrorOptions {
   readonly source: Client;
@@ -25,6 +28,8 @@ export interface MirrorOptions {
   readonly revision: number;
   /** Maximum number of operations per transaction. */
   readonly operationsMax: number;
+  /** Reads a long backlog without a watch. Undefined to watch from any revision, as etcdctl does. */
+  readonly history?: ClusterHistory | undefined;
 }
 
 /** Copies keys from one cluster to another and keeps following. */
@@ -44,8 +49,36 @@ export class Mirror {
    */
   async run(): Promise<string | undefined> {
     const { revision } = this.#options;
-    if (revision > 1) return this.#follow(revision);
-    return this.#follow((await this.#copy()) + 1);
+    const reached = revision > 1 ? revision - 1 : await this.#copy();
+    return this.#follow((await this.#catchUp(reached)) + 1);
+  }
+
+  /** Repeats the changes after a revision until a watch is harmless. Returns the revision that it has reached. */
+  async #catchUp(after: number): Promise<number> {
+    const { history, prefix } = this.#options;
+    const range = prefixRange(prefix);
+    let reached = after;
+    for (let round = 0; history !== undefined; round++) {
+      const { current } = await history.read(range.key);
+      if (await history.mayWatch(reached, current)) break;
+      const oldest = await history.oldest(range.key);
+      // The watch reports a compaction. It can start at the compacted revision, which a snapshot may lack.
+      if (oldest > reached + 1) break;
+      if (oldest > reached || round === CATCH_UP_ROUNDS_MAX) {
+        const cause =
+          oldest > reached ? "--rev is the compacted revision" : "the destination is too slow";
+        history.announceWatch(current - reached, cause);
+        break;
+      }
+      for await (const events of history.changes(range, reached)) {
+        await this.#repeat(
+          events.map(({ kv, isDeleted }) => ({ kv, type: isDeleted ? 1 : 0 })),
+        ).catch((error: DestinationFailure) => Promise.reject(error.cause));
+        reached = events.at(-1)?.kv.modRevision ?? reached;
+      }
+      reached = Math.max(reached, current);
+    }
+    return reached;
   }
 
   /** Copies the existing keys, page by page, at one revision, which it returns. */
@@ -94,7 +127,7 @@ export class Mirror {
   }
 
   /** Repeats changes; those of one revision go into one transaction. */
-  async #repeat(events: readonly Event[]): Promise<void> {
+  async #repeat(events: readonly Pick<Event, "type" | "kv">[]): Promise<void> {
     let operations: Init<RequestOp>[] = [];
     let revision = 0;
     for (const { type, kv } of events) {

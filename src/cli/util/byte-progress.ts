@@ -11,7 +11,8 @@ const CLEAR_LINE = "\r\x1b[K";
 export class ByteProgress {
   readonly #terminal: Terminal;
   readonly #nowMs: () => number;
-  readonly #startMs: number;
+  #startMs: number;
+  #unit: WorkDone["unit"];
   #drawnMs: number;
   #isShown = false;
 
@@ -22,15 +23,16 @@ export class ByteProgress {
     this.#drawnMs = this.#startMs;
   }
 
-  update(done: number, total: number): void {
+  update(done: number, total: number, unit?: WorkDone["unit"]): void {
     const nowMs = this.#nowMs();
+    if (unit !== this.#unit) [this.#unit, this.#startMs] = [unit, nowMs];
     if (nowMs - this.#drawnMs < REDRAW_MS) return;
     this.#drawnMs = nowMs;
     const columns = this.#terminal.errorColumns();
     if (columns === undefined) return;
     this.#isShown = true;
     const seconds = (nowMs - this.#startMs) / 1000;
-    const line = progressLine({ done, total, seconds }).slice(0, columns - 1);
+    const line = progressLine({ done, total, seconds, unit }).slice(0, columns - 1);
     this.#terminal.error(CLEAR_LINE + line);
   }
 
@@ -45,15 +47,18 @@ export interface WorkDone {
   readonly done: number;
   readonly total: number;
   readonly seconds: number;
+  /** Undefined for bytes. */
+  readonly unit?: "revisions" | undefined;
 }
 
 /** `120 MB of 752 MB, 16%, 80 MB/s, 8s left`. */
-export function progressLine({ done, total, seconds }: WorkDone): string {
+export function progressLine({ done, total, seconds, unit }: WorkDone): string {
+  const amount = unit === undefined ? siBytes : String;
   const rate = seconds > 0 ? done / seconds : 0;
-  const parts = [`${siBytes(done)} of ${siBytes(total)}`];
+  const parts = [`${amount(done)} of ${amount(total)}${unit ? ` ${unit} replayed` : ""}`];
   if (total > 0) parts.push(`${Math.floor((done * 100) / total)}%`);
   if (rate > 0) {
-    parts.push(`${siBytes(Math.round(rate))}/s`, `${Math.ceil((total - done) / rate)}s left`);
+    parts.push(`${amount(Math.round(rate))}/s`, `${Math.ceil((total - done) / rate)}s left`);
   }
   return parts.join(", ");
 }

@@ -14,7 +14,6 @@ import {
   conflictIn,
 } from "../../offline/archive/choose-timeline.ts";
 import { plainSnapshot } from "../../offline/archive/decryption.ts";
-import { readIdentities } from "../../offline/archive/identities.ts";
 import type { Target } from "../../offline/archive/target.ts";
 import { ENCRYPTED_SUFFIX, isEncrypted, newestBackup } from "../../offline/backups.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
@@ -51,22 +50,26 @@ export async function chosenBackup(
   const all = await offline(readCatalog(new NodeDisk(), location));
   return offlineNow(() => {
     const catalog = chooseTimeline(all, point, wanted);
-    const conflict = target ? undefined : conflictIn(catalog);
-    if (conflict !== undefined) throw conflictError(catalog, conflict.paths);
-    const advice = "name the file to restore, or set --at";
-    const path = target ? undefined : newestBackup(catalog.backups, location, unixMs, advice);
+    const path = target ? undefined : backupAt(catalog, unixMs);
     return { catalog, path, point };
   });
+}
+
+/** The path of the newest backup that was begun by a time. */
+export function backupAt(catalog: ChosenTimeline, unixMs: number): string {
+  const conflict = conflictIn(catalog);
+  if (conflict !== undefined) throw conflictError(catalog, conflict.paths);
+  const advice = "name the file to restore, or set --at";
+  return newestBackup(catalog.backups, catalog.location, unixMs, advice);
 }
 
 /** Passes the path of a plain snapshot; if needed, a copy that exists for the duration of the work. */
 export async function withLocalSnapshot<T>(
   path: string,
-  identityFile: string,
+  identities: readonly string[],
   work: (path: string) => Promise<T>,
 ) {
-  if (!isBucketUrl(path) && !isEncrypted(path) && identityFile === "") return work(path);
-  const identities = offlineNow(() => readIdentities(identityFile));
+  if (!isBucketUrl(path) && !isEncrypted(path) && identities.length === 0) return work(path);
   const [disk, directory] = [new NodeDisk(), mkdtempSync(join(tmpdir(), "etcdx-snapshot-"))];
   const remove = (): void => rmSync(directory, { recursive: true, force: true });
   const interrupt = (signal: NodeJS.Signals): void => {

@@ -16,11 +16,11 @@ export interface LongWork {
  * Runs long work with progress and support for interrupts: incomplete files are removed first, then
  * the process ends with the signal. Call `clear` before printing anything.
  */
-export async function longWork(
+export async function longWork<T>(
   { terminal, program }: Call,
   { isOfEtcd, note = () => {} }: LongWork,
-  work: (hooks: BuildHooks, clear: () => void) => Promise<void>,
-): Promise<void> {
+  work: (hooks: BuildHooks, clear: () => void) => Promise<T>,
+): Promise<T> {
   const controller = new AbortController();
   let received: StopSignal | undefined;
   const signals = catchStopSignals(process);
@@ -36,8 +36,8 @@ export async function longWork(
   if (!isOfEtcd && !isHangupIgnored()) process.on("SIGHUP", hangUp);
   const progress = new ByteProgress(terminal);
   const isHidden = isOfEtcd && program.isExact === true;
-  const report = (done: number, total: number): void => {
-    if (!isHidden) progress.update(done, total);
+  const report: BuildHooks["report"] = (...given) => {
+    if (!isHidden) progress.update(...given);
   };
   try {
     const told: typeof note = (about) => {
@@ -45,13 +45,13 @@ export async function longWork(
       note(about);
     };
     const hooks = { report, note: told, signal: controller.signal };
-    await offline(work(hooks, () => progress.finish()));
+    return await offline(work(hooks, () => progress.finish()));
   } catch (error) {
     if (!(error instanceof StoppedError) || received === undefined) throw error;
     progress.finish();
     signals.finish(received);
     // The signal is being delivered; nothing more may be printed.
-    await Promise.withResolvers<void>().promise;
+    return await Promise.withResolvers<never>().promise;
   } finally {
     progress.finish();
     signals.release();

@@ -20,8 +20,8 @@ export const du = command({
   description:
     "Shows the number and size of keys by folder.\n\n" +
     "Sizes are those of keys and values, without the overhead of the database. Reads all values.\n" +
-    "With history, sizes include the earlier versions that a compaction would free, and a further\n" +
-    "column shows that part.",
+    "With --history, sizes include the earlier versions that a compaction would free, and a further\n" +
+    "column shows that part. For a long history of etcd, it downloads a snapshot into TMPDIR.",
   examples: ["du /registry/", "du / --history | sort -n", "du --depth 2 --snapshot backup.db"],
   synopsis: "du [options] [prefix]",
   args: {
@@ -30,7 +30,7 @@ export const du = command({
   flags: {
     ...keyFlags,
     depth: int64Flag("levels of folders to show", 1n),
-    history: boolFlag("count history too; the default for text on a terminal"),
+    history: boolFlag("count history too"),
   },
   run,
 });
@@ -41,11 +41,9 @@ function run(call: Call): Promise<number> {
   const isForPeople = terminal.outIsTerminal();
   const depth = values.counter("depth");
   return readPrefix(call, async ({ source, records, prefix, range }) => {
-    // Scripts keep the columns that they know.
-    const hasHistory = values.changed("history")
-      ? values.bool("history")
-      : isForPeople && records.isText;
-    const history = hasHistory ? await historySizes(source, range, prefix, depth) : undefined;
+    const history = values.bool("history")
+      ? await historySizes(source, range, prefix, depth)
+      : undefined;
     const tell = ({ name, keys, bytes }: Size): void => {
       const old = history && (history.get(binaryString(name)) ?? 0);
       const total = bytes + (old ?? 0);

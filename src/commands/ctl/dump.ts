@@ -8,7 +8,7 @@ import { keyFlags } from "../../cli/flags/key-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { prefixRange } from "../../cli/key-range.ts";
 import { onePrefix } from "../../cli/keys/listing.ts";
-import { withKeys } from "../../cli/keys/open-keys.ts";
+import { wantedKeys, withKeys } from "../../cli/keys/open-keys.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { leaseHex } from "../../cli/print/lease-hex.ts";
 
@@ -23,6 +23,7 @@ export const dump = command({
     "All keys are read at the same revision. `load` imports the lines.",
   examples: [
     "dump /app/ > app.jsonl",
+    "dump /app/ --from /backups --at 2027-01-31T23:59",
     "dump --snapshot backup.db | {program} load --endpoints=10.0.0.2:2379",
   ],
   synopsis: "dump [options] [prefix]",
@@ -48,7 +49,7 @@ async function run(call: Call): Promise<number> {
     );
   }
   const records = await Records.open(call, "json");
-  const wanted = { range, revision: values.counter("rev"), snapshot: values.text("snapshot") };
+  const wanted = wantedKeys(values, range);
   let count = 0;
   const revision = await withKeys(call, session, wanted, async (source) => {
     for await (const kvs of source.pieces(range)) {

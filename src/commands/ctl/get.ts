@@ -6,7 +6,7 @@ import { commandDeadline, openSession, printAnswer, withClient } from "../../cli
 import { rangeRequest } from "../../cli/ctl/kv-requests.ts";
 import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
-import { decodeFlag, snapshotFlag } from "../../cli/flags/key-flags.ts";
+import { decodeFlag, storedKeyFlags } from "../../cli/flags/key-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { rangeStream } from "../../client/index.ts";
 
@@ -48,7 +48,7 @@ export const get = command({
     "max-mod-rev": int64Flag("skip keys last modified after this revision"),
     stream: boolFlag("stream the response in chunks"),
   },
-  ownFlags: { snapshot: snapshotFlag, decode: decodeFlag },
+  ownFlags: { ...storedKeyFlags, decode: decodeFlag },
   run,
 });
 
@@ -58,19 +58,16 @@ async function run(call: Call): Promise<number> {
   const options = { deadlineMs: commandDeadline(values), repeatable: true };
   const valueOnly = values.bool("print-value-only");
   const session = await openSession(call, { valueOnly });
-  const snapshot = values.ownText("snapshot");
-  const served = ["consistency", "stream"].find((name) => values.changed(name));
-  if (snapshot !== "" && served !== undefined) {
-    throw badArguments(`--${served} cannot be combined with --snapshot`);
-  }
-  const response =
-    snapshot !== ""
-      ? await (await import("../../cli/keys/snapshot-range.ts")).rangeOfSnapshot(snapshot, request)
-      : await withClient(session.options, (client) =>
-          values.bool("stream")
-            ? rangeStream(client, request, options)
-            : client.call(KVService.range, request, options),
-        );
+  const isStored = Object.keys(storedKeyFlags).some((name) =>
+    name === "snapshot" ? values.ownText(name) !== "" : values.changed(name),
+  );
+  const response = isStored
+    ? await (await import("../../cli/keys/stored-range.ts")).storedRange(call, session, request)
+    : await withClient(session.options, (client) =>
+        values.bool("stream")
+          ? rangeStream(client, request, options)
+          : client.call(KVService.range, request, options),
+      );
   // etcdctl sends the request first and checks the format afterwards.
   if (values.bool("count-only") && session.format !== "fields") {
     throw badArguments("--count-only is only for `--write-out=fields`");

@@ -14,7 +14,11 @@ export const ls = command({
   description:
     "Lists keys one level below a prefix.\n\n" +
     "Keys with a further slash are shown as a folder, whose name ends with the slash.",
-  examples: ["ls /registry/", "ls /registry/ --snapshot backup.db"],
+  examples: [
+    "ls /registry/",
+    "ls /registry/ --snapshot backup.db",
+    "ls /registry/ --from /backups --at 1h",
+  ],
   synopsis: "ls [options] [prefix]",
   args: {
     prefix: { name: "prefix", description: "prefix of the keys; all keys by default" },

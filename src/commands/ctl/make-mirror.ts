@@ -6,6 +6,7 @@ import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-
 import type { FlagValues } from "../../cli/flags/flag.ts";
 import { boolFlag, int64Flag, textFlag, uintFlag } from "../../cli/flags/flag.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
+import { historyOf } from "../../cli/keys/cluster-history.ts";
 import { Mirror } from "../../cli/recipes/mirror.ts";
 import { askPassword, passwordLogin } from "../../cli/terminal/password.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
@@ -86,11 +87,8 @@ function destinationLogin({ values, terminal }: Call): ClientOptions["login"] {
   return passwordLogin(values.text("dest-user"), values.text("dest-password"), ask);
 }
 
-function mirror(
-  { values, terminal }: Call,
-  session: Session,
-  there: ClientOptions,
-): Promise<string | undefined> {
+function mirror(call: Call, session: Session, there: ClientOptions): Promise<string | undefined> {
+  const { values, terminal, program } = call;
   const named = values.text("dest-prefix");
   return withClient(there, (destination) =>
     withClient(session.options, (source) =>
@@ -102,6 +100,7 @@ function mirror(
           destinationPrefix: values.bool("no-dest-prefix") ? "" : named === "" ? undefined : named,
           revision: values.counter("rev"),
           operationsMax: values.counter("max-txn-ops"),
+          history: program.isExact ? undefined : historyOf(call, session, source),
         }),
         terminal,
       ),

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { encodeText } from "../../base/byte-text.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
@@ -8,9 +7,10 @@ import { type Call, command } from "../../cli/command.ts";
 import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
-import { restoreFlags } from "../../cli/flags/key-flags.ts";
+import { restoreFlags, selectionFlags } from "../../cli/flags/key-flags.ts";
 import { identityFlag, timelineFlags } from "../../cli/flags/recovery-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
+import { historyOf } from "../../cli/keys/cluster-history.ts";
 import { warnOfEarlyProgress } from "../../cli/keys/past.ts";
 import { Records } from "../../cli/keys/records.ts";
 import {
@@ -21,6 +21,11 @@ import {
 } from "../../cli/keys/restore-key.ts";
 import { leaseHex } from "../../cli/print/lease-hex.ts";
 import { isInteractive } from "../../cli/terminal/interactive.ts";
+
+const PREFIX_FLAGS = [
+  ...["to", "until", "deleted", "from", "timeline", "history", "identity", "yes"],
+  ...Object.keys(selectionFlags),
+];
 
 export const undo = command({
   words: ["undo"],
@@ -35,13 +40,17 @@ export const undo = command({
     "--until. It shows what it would write, and asks. Keys that were changed later are kept. Locks, and\n" +
     "keys whose lease has expired, are skipped. An interrupted run can be repeated.\n\n" +
     "With --prefix and --deleted, it brings back every key that existed at --to and has been deleted\n" +
-    "since, up to --until. It changes no key that exists now.",
+    "since, up to --until. It changes no key that exists now. With --from, it also works after a\n" +
+    "restore or a loss of data; any other undo fails if the cluster does not continue the archive.\n\n" +
+    "--match, --exclude and --namespace select among the keys. `history --prefix` finds the revisions.",
   examples: [
     "undo /app/config",
     "undo /app/config --rev 4711 --dry-run",
     "undo --prefix /app/ --to 4711 --from /backups",
     "undo --prefix /app/ --to 4711 --deleted",
     "undo --prefix /app/ --to 10m --until latest",
+    "undo --prefix /app/ --to 20m --until 15m --exclude '/app/jobs/*'",
+    "undo --prefix /registry/ --to 4711 --deleted --namespace shop --from /backups",
   ],
   synopsis: "undo [options] <key>",
   args: { key: { name: "key", required: true, description: "key, or prefix with --prefix" } },
@@ -52,10 +61,11 @@ export const undo = command({
     to: textFlag(
       "with --prefix, the last good revision or time, such as 4711, 10m or 2027-01-31T23:59",
     ),
-    until: textFlag("with --prefix, the last revision to revert, or latest"),
+    until: textFlag("with --prefix, the last revision or time to revert, or latest"),
     deleted: boolFlag(
       "with --prefix, bring back all keys deleted since --to, and change no others",
     ),
+    ...selectionFlags,
     from: textFlag(
       "with --prefix, a backup directory or s3:// URL with an archive, for compacted history",
     ),
@@ -76,9 +86,7 @@ async function run(call: Call): Promise<number> {
     const { undoPrefix } = await import("../../cli/keys/undo-prefix.ts");
     return undoPrefix(call, word);
   }
-  const stray = ["to", "until", "deleted", "from", "timeline", "history", "identity", "yes"].find(
-    (name) => values.changed(name),
-  );
+  const stray = PREFIX_FLAGS.find((name) => values.changed(name));
   if (stray !== undefined) throw badArguments(`--${stray} needs --prefix`);
   const revision = values.counter("rev");
   if (revision < 0)
@@ -87,13 +95,14 @@ async function run(call: Call): Promise<number> {
   const isDryRun = values.bool("dry-run");
   const session = await openSession(call);
   const records = await Records.open(call, session.format);
-  const options = { deadlineMs: commandDeadline(values) };
+  const options = () => ({ deadlineMs: commandDeadline(values) });
   const restored = await withClient(session.options, async (client) => {
-    const { kvs } = await client.call(KVService.range, { key }, { ...options, repeatable: true });
+    const history = historyOf(call, session, client);
+    const now = await history.read(key);
     let [before] = await Promise.all([
-      lastVersionBefore(client, kvs[0], key, revision, options),
+      lastVersionBefore(history, now, key, revision),
       // Only the last delete is searched in the history.
-      kvs.length === 0 && revision === 0 && warnOfEarlyProgress(call, client, options),
+      now.kv === undefined && revision === 0 && warnOfEarlyProgress(call, client, options()),
     ]);
     if (before === undefined && revision !== 0) {
       throw notChanged(
@@ -101,18 +110,18 @@ async function run(call: Call): Promise<number> {
           "`del` deletes it",
       );
     }
-    const isLock = kvs.length === 0 && isLockKey(key, before?.lease ?? 0n);
+    const isLock = now.kv === undefined && isLockKey(key, before?.lease ?? 0n);
     if (isLock && !values.bool("include-locks")) {
       throw notChanged(
         "the key ends in its lease's ID, so it is of a lock or an election, which it would block; " +
           "--include-locks restores it anyway",
       );
     }
-    if (before !== undefined && (await hasExpired(client, before.lease, options))) {
+    if (before !== undefined && (await hasExpired(client, before.lease, options()))) {
       if (!values.bool("drop-expired-leases")) throw leaseExpired(before);
       before = { ...before, lease: 0n };
     }
-    const outcome = isDryRun ? "done" : await restoreKey(client, key, kvs[0], before, options);
+    const outcome = isDryRun ? "done" : await restoreKey(client, key, now.kv, before, options());
     if (outcome === "done") return before;
     throw before !== undefined && outcome === "leaseExpired"
       ? leaseExpired(before)

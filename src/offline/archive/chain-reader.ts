@@ -52,7 +52,8 @@ export type ChainPart =
   | Entries
   /** The next entry is later than the time. */
   | { readonly kind: "later" }
-  | { readonly kind: "end" | "broken"; readonly reason: string };
+  /** After a `gap`, segments are missing. A `broken` chain has segments that cannot be used. */
+  | { readonly kind: "end" | "gap" | "broken"; readonly reason: string };
 
 /** Finds the entries that continue a backup, in the segments of whichever member has them. */
 export class ChainReader {
@@ -208,7 +209,7 @@ export class ChainReader {
   }
 
   /** Why no segment of the timeline has the entry after this one. */
-  lacking(at: Pick<Applied, "index" | "unixMs">): { kind: "end" | "broken"; reason: string } {
+  lacking(at: Pick<Applied, "index" | "unixMs">): { kind: "end" | "gap"; reason: string } {
     const isAhead = (file: SegmentFile): boolean =>
       file.lastIndex > at.index && !this.#mayBeOfEarlierLog(file, at.unixMs);
     const resumed = this.#own.all.find((each) => isAhead(each) && each.firstIndex > at.index + 1);
@@ -219,7 +220,7 @@ export class ChainReader {
     if (resumed === undefined)
       return { kind: "end", reason: `the archive ends at entry ${at.index}${other}` };
     const gap = `entries ${at.index + 1} to ${resumed.firstIndex - 1}`;
-    return { kind: "broken", reason: `the archive has a gap: it lacks ${gap}${other}` };
+    return { kind: "gap", reason: `the archive has a gap: it lacks ${gap}${other}` };
   }
 
   /** 0.2.0 kept the ID for a new log, and only their time shows that segments are from before it. */

@@ -8,7 +8,7 @@ import type { Catalog, ChainBase } from "./catalog.ts";
 import { type Applied, ChainReader } from "./chain-reader.ts";
 import { type ArchiveSource, conflictError, conflictIn } from "./choose-timeline.ts";
 import { SegmentCache } from "./segment-cache.ts";
-import { pointText, type Target, targetText } from "./target.ts";
+import { pointText, targetText } from "./target.ts";
 
 /** Unless a segment says when, a backup may have writes until this long after the time in its name. */
 const BACKUP_START_MS_MAX = 60_000;
@@ -29,13 +29,13 @@ export interface Chain {
  * corrupt backup. Throws if it is known that the archive does not reach the target.
  */
 export async function* chainsTo(disk: Disk, source: ArchiveSource): AsyncGenerator<Chain> {
-  const { catalog, target, identities } = source;
+  const { catalog, target, identities, flag = "--to" } = source;
   const readerOf = (base: ChainBase) => new ChainReader(disk, catalog, base, identities);
   const newest = newestBackup(
     catalog.backups,
     catalog.location,
     target.kind === "latest" ? Infinity : Number.MAX_VALUE,
-    "set --to to a revision or a time",
+    `set ${flag} to a revision or a time`,
   );
   const bases =
     (await baseBeforeFork(disk, source)) ??
@@ -43,7 +43,7 @@ export async function* chainsTo(disk: Disk, source: ArchiveSource): AsyncGenerat
       ? basesForEndOf(newest, catalog)
       : target.kind === "time"
         ? catalog.bases.filter(({ unixMs }) => unixMs <= target.unixMs)
-        : basesFor(target.revision, catalog, readerOf));
+        : basesFor(target.revision, source, readerOf));
   let isFound = false;
   for (const base of bases) {
     const reader = readerOf(base);
@@ -64,9 +64,9 @@ export async function* chainsTo(disk: Disk, source: ArchiveSource): AsyncGenerat
   if (isFound) return;
   if (target.kind === "latest" || catalog.bases.length === 0)
     throw new OfflineError(
-      `${newest} is unreadable; set --to to a revision or a time, or move it away`,
+      `${newest} is unreadable; set ${flag} to a revision or a time, or move it away`,
     );
-  throw unreachable(catalog, target, "no backup is that old", undefined);
+  throw unreachable(source, "no backup is that old", undefined);
 }
 
 /** This backup, and the earlier ones whose chains reach as far. */
@@ -120,10 +120,10 @@ async function differingOverlap(disk: Disk, { catalog, identities }: ArchiveSour
 
 function basesFor(
   revision: number,
-  catalog: Catalog,
+  source: ArchiveSource,
   readerOf: (base: ChainBase) => ChainReader,
 ): ChainBase[] {
-  const earlier = catalog.bases.filter((base) => base.revision <= revision);
+  const earlier = source.catalog.bases.filter((base) => base.revision <= revision);
   // A backup of that very revision may include later changes of leases and users.
   const order = (base: ChainBase): number => (base.revision === revision ? 0 : base.revision);
   const covering = earlier
@@ -133,13 +133,12 @@ function basesFor(
   const [nearest] = earlier.toSorted((a, b) => b.window.revision - a.window.revision);
   if (first !== undefined || nearest === undefined) return covering;
   const { reason } = readerOf(nearest).lacking(nearest.window);
-  throw unreachable(catalog, { kind: "revision", revision }, reason, nearest.window);
+  throw unreachable(source, reason, nearest.window);
 }
 
 /** The error for a target that cannot be restored; `before` is the last point that can. */
 export function unreachable(
-  { bases, timelines }: Catalog,
-  target: Target,
+  { catalog: { bases, timelines }, target, flag }: ArchiveSource,
   reason: string,
   before: Window | undefined,
 ): OfflineError {
@@ -152,5 +151,6 @@ export function unreachable(
   const nearest = `the nearest recoverable ${points.length > 1 ? "points are" : "point is"}`;
   const advice = points.length === 0 ? "" : `; ${nearest} ${points.join(" and ")}`;
   const others = timelines.length > 1 ? "; snapshot list shows other timelines for --timeline" : "";
-  return new OfflineError(`cannot restore to ${targetText(target)}: ${reason}${advice}${others}`);
+  const action = flag === undefined ? "restore to" : "read";
+  return new OfflineError(`cannot ${action} ${targetText(target)}: ${reason}${advice}${others}`);
 }

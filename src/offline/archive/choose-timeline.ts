@@ -32,6 +32,8 @@ export interface ArchiveSource {
   readonly target: Target;
   /** Private keys of age. */
   readonly identities: readonly string[];
+  /** For the messages of a command that only reads: the flag that has the target, instead of `--to`. */
+  readonly flag?: string;
 }
 
 /**
@@ -114,6 +116,11 @@ export function timelineOfCluster(catalog: Catalog, clusterId: bigint, wanted: s
   const [current, other] = timelinesFor(timelines, latest, catalog.nowMs);
   if (current === undefined || other !== undefined) throw timelineError(problem, timelines);
   return chooseTimeline(catalog, latest, current.timeline);
+}
+
+/** True also if the files name no timeline. */
+export function isOfCluster({ timeline }: ChosenTimeline, clusterId: bigint): boolean {
+  return timeline === undefined || clusterOf(timeline) === clusterId;
 }
 
 /** Two files of the chosen timeline whose names show that a copy of the cluster has written one. */

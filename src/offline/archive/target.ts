@@ -20,11 +20,12 @@ export function absenceWarnings(
   target: Target,
   revision: number,
   latestRevision: number,
+  flag = "--to",
 ): string[] {
   if (latestRevision <= revision) return [];
   return [
     `the member that recorded the times was stopped, paused or behind at ${targetText(target)}, so that ` +
       `time lies between revision ${revision} and revision ${latestRevision}. This command uses revision ` +
-      `${revision}, which may lack writes; to use a later one, set --to to that revision`,
+      `${revision}, which may lack writes; to use a later one, set ${flag} to that revision`,
   ];
 }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { threadUrl } from "../../base/thread-url.ts";
+import type { ArgumentsOf, ResultOf } from "../../platform/call-channel.ts";
 import { WorkerThread } from "../../platform/worker-thread.ts";
 import { OfflineError } from "../errors.ts";
 import type { ReportProgress } from "../progress.ts";
-import type { BuildCalls, BuildJob, BuildParent } from "./build-thread.ts";
+import type { ArchiveCursor } from "./archive-cursor.ts";
+import type { BuildCalls, BuildJob, BuildParent, Outcome } from "./build-thread.ts";
 import type { RestoreNote } from "./restore-build.ts";
 
 const NURSERY_MIB = 3;
@@ -24,13 +26,26 @@ export class StoppedError extends Error {
 }
 
 /** Runs a build in a thread. Rejects with an `OfflineError` if it fails. */
-export async function buildInWorker(job: BuildJob, hooks: BuildHooks): Promise<void> {
-  await runInWorker(job, hooks);
+export function buildInWorker(job: BuildJob, hooks: BuildHooks): Promise<void> {
+  return withThread(hooks, async (thread) => resultOf(await thread.call("build", job)));
 }
 
-/** Runs a job that has a result in a thread. Rejects with an `OfflineError` if it fails. */
-export async function runInWorker(job: BuildJob, hooks: BuildHooks): Promise<unknown> {
-  const { report, note, signal } = hooks;
+/** Calls a method of an `ArchiveCursor` in another thread. Rejects with an `OfflineError` if it fails. */
+export type CallArchive = <Name extends keyof ArchiveCursor>(
+  method: Name,
+  ...args: ArgumentsOf<ArchiveCursor[Name]>
+) => Promise<ResultOf<ArchiveCursor[Name]>>;
+
+export function withArchiveThread<T>(hooks: BuildHooks, work: (call: CallArchive) => Promise<T>) {
+  return withThread(hooks, (thread) =>
+    work(async (method, ...args) => resultOf(await thread.call("archive", method, args)) as never),
+  );
+}
+
+async function withThread<T>(
+  { report, note, signal }: BuildHooks,
+  work: (thread: WorkerThread<BuildCalls>) => Promise<T>,
+): Promise<T> {
   if (signal.aborted) throw new StoppedError("stopped");
   const thread = new WorkerThread<BuildCalls>(threadUrl("build-thread", import.meta.url), {
     name: "directory builder",
@@ -38,14 +53,19 @@ export async function runInWorker(job: BuildJob, hooks: BuildHooks): Promise<unk
     // Rows are short-lived, so a large nursery has no benefit.
     resourceLimits: { maxYoungGenerationSizeMb: NURSERY_MIB },
   });
-  const stop = (): void => void thread.stop(new StoppedError("stopped"));
+  // The work may be waiting for a cluster instead of the thread.
+  const stopped = Promise.withResolvers<never>();
+  const stop = (): void => stopped.reject(new StoppedError("stopped"));
   signal.addEventListener("abort", stop);
   try {
-    const outcome = await thread.call("build", job);
-    if (outcome.kind === "rejected") throw new OfflineError(outcome.message);
-    return outcome.result;
+    return await Promise.race([stopped.promise, work(thread)]);
   } finally {
     signal.removeEventListener("abort", stop);
     await thread.stop();
   }
+}
+
+function resultOf<T>(outcome: Outcome<T>): T {
+  if (outcome.kind === "rejected") throw new OfflineError(outcome.message);
+  return outcome.result;
 }

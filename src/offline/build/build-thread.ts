@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The thread that builds a directory. Its work blocks on the disk, so the main thread stays free
+// The thread that builds a directory, or reads an archive. Its work blocks on the disk, so the main thread stays free
 // for signals and the progress.
 
 import { BackendError, CorruptionError } from "../../core/backend/index.ts";
@@ -8,9 +8,10 @@ import { NodeDisk } from "../../platform/node-disk.ts";
 import { serveParentThread } from "../../platform/worker-thread.ts";
 import { describeFailure, type Spelling } from "../describe-failure.ts";
 import { OfflineError } from "../errors.ts";
+import type { ReportProgress } from "../progress.ts";
+import type { ArchiveCursor } from "./archive-cursor.ts";
 import { buildDefragmented, type DefragmentJob } from "./defragment-build.ts";
 import { buildExported, type ExportJob } from "./export-build.ts";
-import type { ChangesJob } from "./replay-archive.ts";
 import { buildRestored, type RestoreJob, type RestoreNote } from "./restore-build.ts";
 import type { SnapshotJob } from "./snapshot-build.ts";
 
@@ -19,35 +20,46 @@ export type BuildJob = { readonly spelling: Spelling } & (
   | ({ readonly kind: "snapshot" } & SnapshotJob)
   | ({ readonly kind: "export" } & ExportJob)
   | ({ readonly kind: "defragment" } & DefragmentJob)
-  | ({ readonly kind: "changes" } & ChangesJob)
 );
 
 export interface BuildParent {
-  report(done: number, total: number): void;
+  report: ReportProgress;
   note(note: RestoreNote): void;
 }
 
-type BuildOutcome =
-  | { readonly kind: "built"; readonly result: unknown }
+export type Outcome<T> =
+  | { readonly kind: "done"; readonly result: T }
   /** With a message for the user. */
   | { readonly kind: "rejected"; readonly message: string };
 
-async function build(job: BuildJob): Promise<BuildOutcome> {
-  const progress = (done: number, total: number): void => parent.notify("report", done, total);
+const disk = new NodeDisk();
+const progress: ReportProgress = (...given) => parent.notify("report", ...given);
+let cursor: ArchiveCursor | undefined;
+
+function build(job: BuildJob): Promise<Outcome<void>> {
   const note = (about: RestoreNote): void => parent.notify("note", about);
-  const disk = new NodeDisk();
-  try {
-    let result: unknown;
-    if (job.kind === "changes")
-      result = await (await import("./replay-archive.ts")).archivedChanges(disk, job);
-    else if (job.kind === "restore") await buildRestored(disk, job, { progress, note });
+  return outcomeOf(job.spelling, async () => {
+    if (job.kind === "restore") await buildRestored(disk, job, { progress, note });
     else if (job.kind === "snapshot")
-      await (await import("./snapshot-build.ts")).buildSnapshot(disk, job, note);
+      await (await import("./snapshot-build.ts")).buildSnapshot(disk, job, { progress, note });
     else if (job.kind === "export") await buildExported(disk, job, progress);
     else buildDefragmented(disk, job, progress);
-    return { kind: "built", result };
+  });
+}
+
+/** Calls a method of this thread's `ArchiveCursor`. */
+function archive(method: keyof ArchiveCursor, args: unknown[]): Promise<Outcome<unknown>> {
+  return outcomeOf([], async () => {
+    cursor ??= new (await import("./archive-cursor.ts")).ArchiveCursor(disk, progress);
+    return Reflect.apply(cursor[method], cursor, args);
+  });
+}
+
+async function outcomeOf<T>(spelling: Spelling, work: () => Promise<T>): Promise<Outcome<T>> {
+  try {
+    return { kind: "done", result: await work() };
   } catch (cause) {
-    const failure = describeFailure(cause, job.spelling);
+    const failure = describeFailure(cause, spelling);
     const isForUser =
       failure instanceof OfflineError ||
       failure instanceof BackendError ||
@@ -57,7 +69,7 @@ async function build(job: BuildJob): Promise<BuildOutcome> {
   }
 }
 
-const calls = { build };
+const calls = { build, archive };
 export type BuildCalls = typeof calls;
 
 const parent = serveParentThread<BuildParent>(calls);

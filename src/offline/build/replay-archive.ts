@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { join } from "node:path";
-import { KeyValue } from "../../api/gen/mvccpb.ts";
-import { compareBytes } from "../../base/bytes.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
@@ -11,24 +9,26 @@ import {
   asApplied,
   fingerprintOf,
   isRecordedRevision,
+  type Segment,
   type TimelineId,
+  type TimeMark,
 } from "../../core/archive/index.ts";
 import { type Backend, lmdbFormat, openLmdbBackend } from "../../core/backend/index.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
-import type { MvccStore, StoredEvent } from "../../core/mvcc/index.ts";
+import type { StoredEvent } from "../../core/mvcc/index.ts";
 import { databasePosition } from "../../member/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { EntryReplayer } from "../../server/bootstrap/index.ts";
 import { latestRevisionAt } from "../archive/absence.ts";
-import type { ChainBase } from "../archive/catalog.ts";
+import type { Catalog, ChainBase } from "../archive/catalog.ts";
 import type { Applied, ChainPart } from "../archive/chain-reader.ts";
 import { type Chain, chainsTo, unreachable } from "../archive/choose-base.ts";
 import type { ArchiveSource } from "../archive/choose-timeline.ts";
 import { plainSnapshot } from "../archive/decryption.ts";
-import { addChange, type KeyChanges } from "../archive/key-changes.ts";
 import { absenceWarnings, type Target } from "../archive/target.ts";
 import { checkHash } from "../check/check-hash.ts";
 import { CorruptFile, OfflineError } from "../errors.ts";
+import { CountedSource, type ReportProgress } from "../progress.ts";
 
 const DECRYPTED = "decrypted.db";
 const COMPACTION_STEP = { maxOperations: 10_000 };
@@ -45,102 +45,64 @@ export interface Replayed extends Applied {
   readonly warnings: readonly string[];
 }
 
-export interface ChangesJob {
-  readonly source: ArchiveSource;
-  /** An empty directory for the store. */
-  readonly directory: string;
-  readonly key: Uint8Array;
-  /** Undefined for no end. */
-  readonly end: Uint8Array | undefined;
-  readonly untilRevision: number;
-  /** If changes are unknown, whether every key of the range counts as possibly deleted. */
-  readonly wantsAllKeys: boolean;
-  /** The running cluster has the changes after this revision. */
-  readonly liveRevision: number;
-}
+/** Why a replay has stopped before its target. */
+export type Obstacle = Extract<ChainPart, { reason: string }>;
 
-export interface ArchivedChanges {
-  readonly target: Replayed;
-  readonly changes: KeyChanges;
-  readonly lastRevision: number;
-  /** Why the changes end before `liveRevision`, if they do. */
-  readonly problem: string | undefined;
-}
+/** Receives each change, and the time mark of its entry. */
+export type TakeEvent = (event: StoredEvent, mark: Omit<TimeMark, "index" | "revision">) => void;
 
 /** Builds the state at the target as a store in a new directory, and returns the store's file. */
-export async function replayArchive(disk: Disk, source: ArchiveSource, directory: string) {
-  const replayed = await withReplay(disk, source, directory, async (target) => target);
-  return { replayed, store: join(directory, lmdbFormat.DATA_FILE) };
-}
-
-/** The changes of a key range after the target. */
-export function archivedChanges(disk: Disk, job: ChangesJob): Promise<ArchivedChanges> {
-  const { source, directory, key: from, end, untilRevision, liveRevision } = job;
-  return withReplay(disk, source, directory, async (target, replay) => {
-    const changes: KeyChanges = { untilRevision, keys: new Map(), bytes: 0 };
-    const take = ({ key, kind, main: revision }: StoredEvent): void => {
-      if (compareBytes(key, from) < 0 || (end && compareBytes(key, end) >= 0)) return;
-      addChange(changes, { key, revision, isDeleted: kind === "delete" }, () =>
-        pairAt(replay.store, key, revision - 1),
-      );
-    };
-    const problem = await replay.to({ kind: "revision", revision: liveRevision }, take);
-    if (problem !== undefined && job.wantsAllKeys) addUnchanged(changes, replay.store, job);
-    return { target, changes, lastRevision: replay.reached.revision, problem };
-  });
-}
-
-/** Adds the keys that still have their value of the target, as if each had been written just now. */
-function addUnchanged(changes: KeyChanges, store: MvccStore, { key: from, end }: ChangesJob): void {
-  const revision = store.currentRevision;
-  const all = store.range(from, end ?? Uint8Array.of(0), { revision, limit: 0, keysOnly: true });
-  for (const { key } of all.kind === "ok" ? all.kvs : [])
-    addChange(changes, { key, revision, isDeleted: false }, () => pairAt(store, key, revision));
-}
-
-function pairAt(store: MvccStore, key: Uint8Array, revision: number): KeyValue | undefined {
-  const bytes = store.getAt(key, revision);
-  return bytes && KeyValue.decode(bytes);
-}
-
-async function withReplay<T>(
+export async function replayArchive(
   disk: Disk,
   source: ArchiveSource,
   directory: string,
-  work: (target: Replayed, replay: Replay) => Promise<T>,
-): Promise<T> {
-  const { chain, skipped } = await importFirstIntact(disk, source, directory);
+  report: ReportProgress,
+) {
+  const { replay, target } = await openReplay(disk, source, directory, report);
+  await replay.close({ commits: true });
+  return { replayed: target, store: join(directory, lmdbFormat.DATA_FILE) };
+}
+
+/** Replays to the target in a new directory. The caller can continue the replay, and closes it. */
+export async function openReplay(
+  disk: Disk,
+  source: ArchiveSource,
+  directory: string,
+  report: ReportProgress,
+): Promise<{ replay: Replay; target: Replayed }> {
+  const { chain, skipped } = await importFirstIntact(disk, source, directory, report);
   const backend = await openLmdbBackend(directory);
   try {
-    const replay = new Replay(backend, chain);
-    const problem = await replay.to(source.target);
-    if (problem !== undefined)
-      throw unreachable(
-        source.catalog,
-        source.target,
-        [...skipped, problem].join("; "),
-        replay.reached,
-      );
+    const replay = new Replay(backend, chain, source.catalog, report);
+    let step: Awaited<ReturnType<Replay["step"]>>;
+    do step = await replay.step(source.target);
+    while (step === "more");
     const { reached } = replay;
+    if (step !== "reached" && (step.kind !== "end" || source.target.kind !== "latest"))
+      throw unreachable(source, [...skipped, step.reason].join("; "), reached);
     const latestRevision = await latestRevisionAt(disk, source, reached);
     const warnings = [
       ...skipped.map((text) => `used an earlier backup, because ${text}`),
       ...(chain.warning === undefined ? [] : [chain.warning]),
-      ...absenceWarnings(source.target, reached.revision, latestRevision),
+      ...absenceWarnings(source.target, reached.revision, latestRevision, source.flag),
     ];
-    const result = await work({ ...reached, warnings }, replay);
-    await backend.commit();
-    return result;
-  } finally {
+    return { replay, target: { ...reached, warnings } };
+  } catch (error) {
     await backend.close();
+    throw error;
   }
 }
 
-async function importFirstIntact(disk: Disk, source: ArchiveSource, directory: string) {
+async function importFirstIntact(
+  disk: Disk,
+  source: ArchiveSource,
+  directory: string,
+  report: ReportProgress,
+) {
   const skipped: string[] = [];
   for await (const chain of chainsTo(disk, source)) {
     try {
-      await importBase(disk, chain.base, source.identities, directory);
+      await importBase(disk, chain.base, source.identities, directory, report);
       return { chain, skipped };
     } catch (error) {
       if (!(error instanceof CorruptFile)) throw error;
@@ -148,8 +110,7 @@ async function importFirstIntact(disk: Disk, source: ArchiveSource, directory: s
       disk.removeTree(join(directory, DECRYPTED));
     }
   }
-  const advice =
-    "no earlier backup and its archive reach the target: set --to to an earlier revision";
+  const advice = `no earlier backup and its archive reach the target: set ${source.flag ?? "--to"} to an earlier revision`;
   throw new OfflineError([...skipped, advice].join("; "));
 }
 
@@ -158,6 +119,7 @@ async function importBase(
   base: ChainBase,
   identities: readonly string[],
   directory: string,
+  report: ReportProgress,
 ): Promise<void> {
   disk.makeDirectory(directory, DIRECTORY_MODE);
   const copy = join(directory, DECRYPTED);
@@ -168,7 +130,7 @@ async function importBase(
   });
   const file = disk.open(path, "read");
   try {
-    const reader = new BoltReader(file);
+    const reader = new BoltReader(new CountedSource(file, 1, report));
     const { term, index, revision } = databasePosition(reader);
     if (term !== base.term || index !== base.index || revision !== base.revision)
       throw new OfflineError(`${base.path} has revision ${revision}, not what its name says`);
@@ -184,17 +146,24 @@ async function importBase(
 }
 
 /** Applies a chain to the store of its backup, one segment in memory at a time. */
-class Replay {
+export class Replay {
   readonly #backend: Backend;
   readonly #chain: Chain;
   readonly #replayer: EntryReplayer;
+  readonly #catalog: Catalog;
+  readonly #report: ReportProgress;
   #at: Applied;
+  #lastPut: StoredEvent | undefined;
+  /** About the revision of a target time, for the progress. */
+  #end = { unixMs: Infinity, revision: Infinity };
   #committed: Promise<unknown> = Promise.resolve();
 
-  constructor(backend: Backend, chain: Chain) {
+  constructor(backend: Backend, chain: Chain, catalog: Catalog, report: ReportProgress) {
     backend.limitBuffer(BUFFER_BYTES_MAX);
     this.#backend = backend;
     this.#chain = chain;
+    this.#catalog = catalog;
+    this.#report = report;
     this.#replayer = new EntryReplayer(backend);
     this.#at = chain.start;
   }
@@ -210,25 +179,47 @@ class Replay {
     return { index, term, revision, fingerprint, unixMs, backup, timeline, entries };
   }
 
-  /** Returns why the target was not reached, if it was not. */
-  async to(target: Target, take?: (event: StoredEvent) => void): Promise<string | undefined> {
+  /** The key of the last put that was applied. */
+  get lastPutKey(): Uint8Array | undefined {
+    return this.#lastPut?.key;
+  }
+
+  /** Applies at most one segment. */
+  async step(target: Target, take?: TakeEvent): Promise<"more" | "reached" | Obstacle> {
     const untilMs = target.kind === "time" ? target.unixMs : Number.POSITIVE_INFINITY;
     const revision = target.kind === "revision" ? target.revision : Number.POSITIVE_INFINITY;
-    while (this.#at.revision < revision) {
-      const part = await this.#chain.reader.next(this.#at, untilMs);
-      if (part.kind === "later") break;
-      if (part.kind !== "entries")
-        return part.kind === "end" && target.kind === "latest" ? undefined : part.reason;
-      const problem = await this.#apply(part, revision, take);
-      if (problem !== undefined) return problem;
+    if (this.#at.revision >= revision) return "reached";
+    const part = await this.#chain.reader.next(this.#at, untilMs);
+    if (part.kind !== "entries") return part.kind === "later" ? "reached" : part;
+    const reason = await this.#apply(part, revision, take);
+    if (reason !== undefined) return { kind: "broken", reason };
+    this.#reportProgress(revision, untilMs);
+    return "more";
+  }
+
+  async close({ commits }: { readonly commits: boolean }): Promise<void> {
+    try {
+      if (commits) await this.#backend.commit();
+    } finally {
+      await this.#backend.close();
     }
-    return undefined;
+  }
+
+  #reportProgress(untilRevision: number, untilMs: number): void {
+    const { revision: first, window, timeline } = this.#chain.base;
+    if (untilMs !== this.#end.unixMs) {
+      const isLater = (each: Segment) => each.timeline === timeline && each.unixMs >= untilMs;
+      const revision = this.#catalog.segments.find(isLater)?.revision || Infinity;
+      this.#end = { unixMs: untilMs, revision };
+    }
+    const last = Math.min(untilRevision, this.#end.revision, window.revision);
+    this.#report(Math.min(this.#at.revision, last) - first, last - first, "revisions");
   }
 
   async #apply(
     part: Extract<ChainPart, { kind: "entries" }>,
     untilRevision: number,
-    take: ((event: StoredEvent) => void) | undefined,
+    take: TakeEvent | undefined,
   ): Promise<string | undefined> {
     const { store } = this;
     const { file, entries, marks } = part;
@@ -237,9 +228,12 @@ class Replay {
       const events = this.#replayer.apply(asApplied(entry, part));
       if (events.length === 0 && isRecordedRevision(entry))
         return `${file.path} does not fit the keys of its backup after revision ${store.currentRevision}`;
-      if (take !== undefined) for (const event of events) take(event);
-      const revision = store.currentRevision;
       const mark = marks[next];
+      for (const event of events) {
+        if (event.kind === "put") this.#lastPut = event;
+        take?.(event, mark ?? file);
+      }
+      const revision = store.currentRevision;
       if (mark?.index === entry.index && marks[next++]?.revision !== revision)
         return `${file.path} has revision ${mark.revision} where its replay gives ${revision}`;
       if (store.isCompacting) await this.#compact();

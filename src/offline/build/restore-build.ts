@@ -116,7 +116,10 @@ export async function buildRestored(
   let founding = bootstrapCluster(members, name, token);
   disk.makeDirectory(paths.snap, DIRECTORY_MODE);
   const written = join(paths.data, STORE_DATABASE);
-  const { database, salt, keepsHistory, timeline } = await databaseOf(disk, job, written, note);
+  const { database, salt, keepsHistory, timeline } = await databaseOf(disk, job, written, {
+    note,
+    progress,
+  });
   const file = disk.open(database, "read");
   try {
     const source = new CountedSource(file, passesOf(job), progress);
@@ -181,7 +184,7 @@ async function databaseOf(
   disk: Disk,
   job: RestoreJob,
   written: string,
-  note: RestoreReport["note"],
+  { note, progress }: RestoreReport,
 ) {
   const { snapshot, isStore, plan, archive, decryption, paths, storageVersion } = job;
   const directory = join(paths.data, REPLAYED);
@@ -189,7 +192,7 @@ async function databaseOf(
   let timeline: TimelineId | undefined;
   if (archive !== undefined) {
     const { replayArchive } = await import("./replay-archive.ts");
-    const { store, replayed } = await replayArchive(disk, archive, directory);
+    const { store, replayed } = await replayArchive(disk, archive, directory, progress);
     writeStoreDatabase(disk, store, written, storageVersion);
     note({ kind: "replayed", ...replayed });
     timeline = replayed.timeline;

@@ -24,10 +24,14 @@ export interface SnapshotJob {
 }
 
 /** Writes a database with its hash, as `snapshot save` does. Durable when this resolves. */
-export async function buildSnapshot(disk: Disk, job: SnapshotJob, note: RestoreReport["note"]) {
+export async function buildSnapshot(
+  disk: Disk,
+  job: SnapshotJob,
+  { note, progress }: RestoreReport,
+) {
   const { archive, directory, target, bumpRevision } = job;
   const [replayDirectory, unbumped] = [join(directory, "replayed"), join(directory, "store.db")];
-  const { store, replayed } = await replayArchive(disk, archive, replayDirectory);
+  const { store, replayed } = await replayArchive(disk, archive, replayDirectory, progress);
   writeStoreDatabase(disk, store, unbumped, "3.7");
   disk.removeTree(replayDirectory);
   const source = disk.open(unbumped, "read");

@@ -5,12 +5,9 @@ import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import { localTime } from "../../base/local-time.ts";
 import { failureText } from "../../cli/failures/failure-text.ts";
-import { oldestRevision } from "../../cli/keys/past.ts";
 import { isLockKey, restoreKey } from "../../cli/keys/restore-key.ts";
 import { RevisionTimes } from "../../cli/keys/revision-times.ts";
-import { changesAfter, type KeyVersion, keyVersions } from "../../cli/keys/versions.ts";
 import { valueDifference } from "../../cli/values/value-difference.ts";
-import type { Client } from "../../client/index.ts";
 import { type Access, callOptions, type KeyRange } from "../access.ts";
 import type { Change } from "../changes.ts";
 import { ListCursor } from "../list-cursor.ts";
@@ -18,15 +15,10 @@ import { type Row, row, type Size, type Span, sideBySide } from "../row.ts";
 import type { Hint } from "../screen.ts";
 import type { Key } from "../terminal/keys.ts";
 import { bytesText, countText, escapeForTerminal, fitLeft, fitRight } from "../text.ts";
+import { recentVersions, type Version } from "./recent-versions.ts";
 import { differenceRows } from "./value-text.ts";
 import { FOLDED, type Omittable, omittableOf, viewAfter, viewHints } from "./view-keys.ts";
 
-/** Further versions are the oldest ones, and left out. */
-const VERSIONS_MAX = 1000;
-/** A folder's changes are looked for among so many revisions, then among ten times as many. */
-const REVISIONS_AT_FIRST = 1000;
-/** The search for a folder's changes ends when it has found this many. */
-const CHANGES_ENOUGH = 100;
 const LIST_WIDTH = 34;
 /** What the time of a version needs more. */
 const TIME_WIDTH = 13;
@@ -36,12 +28,6 @@ const SCROLLING: ReadonlyMap<Key, number> = new Map([
   ["J", 1],
   ["K", -1],
 ]);
-
-/** A version without its value, which is read when it is chosen. */
-interface Version extends Omit<KeyVersion, "value"> {
-  /** Undefined for a deletion. */
-  readonly bytes: number | undefined;
-}
 
 /** The values before and after a version. */
 interface Values {
@@ -59,6 +45,7 @@ export class HistoryView {
   readonly #cursor = new ListCursor();
   #versions: readonly Version[] = [];
   #oldest = 0;
+  #unreadBefore = 0;
   #note = "reading";
   #view = FOLDED;
   /** The first visible row of the difference, and the number of rows that do not fit. */
@@ -81,9 +68,10 @@ export class HistoryView {
   async read(): Promise<void> {
     const client = this.#access.connect();
     try {
-      this.#oldest = await oldestRevision(client, this.#range.key, callOptions());
-      const found = this.#isFolder ? await this.#changes(client) : await this.#versionsOf(client);
-      this.#versions = found.reverse();
+      const times = new RevisionTimes(this.#access.members());
+      const found = await recentVersions({ client, times, range: this.#range });
+      ({ oldest: this.#oldest, unreadBefore: this.#unreadBefore } = found);
+      this.#versions = found.versions;
       this.#note = "";
     } catch (error) {
       this.#note = failureText(error);
@@ -91,24 +79,6 @@ export class HistoryView {
       client.close();
     }
     this.#access.changed();
-  }
-
-  #versionsOf(client: Client): Promise<Version[]> {
-    const times = new RevisionTimes(this.#access.members());
-    return newest(keyVersions(client, this.#range.key, this.#oldest, callOptions(), times));
-  }
-
-  /** The latest changes: a folder may have had any number of them. */
-  async #changes(client: Client): Promise<Version[]> {
-    const times = new RevisionTimes(this.#access.members());
-    const request = { ...this.#range, limit: 1, keysOnly: true };
-    const { header } = await client.call(KVService.range, request, callOptions());
-    const latest = header?.revision ?? this.#oldest;
-    for (let revisions = REVISIONS_AT_FIRST; ; revisions *= 10) {
-      const start = Math.max(latest - revisions, this.#oldest);
-      const found = await newest(changesAfter(client, this.#range, start, callOptions(), times));
-      if (found.length >= CHANGES_ENOUGH || start === this.#oldest) return found;
-    }
   }
 
   get #chosen(): Version | undefined {
@@ -186,7 +156,11 @@ export class HistoryView {
     const what = this.#isFolder ? "its latest changes" : "its versions";
     const title = row(` ${escapeForTerminal(this.#range.key)}, ${what}`, { bold: true });
     const chosen = this.#chosen;
-    if (chosen === undefined) return [title, row(` ${this.#note || "there are none"}`)];
+    const unread =
+      this.#unreadBefore > 0 &&
+      `; before revision ${countText(this.#unreadBefore)}, use ctl history`;
+    if (chosen === undefined)
+      return [title, row(` ${this.#note || `there are none${unread || ""}`}`)];
     const height = rows - 2;
     const hasTimes = this.#versions.some(({ timeMs }) => timeMs !== 0);
     const least = LIST_WIDTH + (hasTimes ? TIME_WIDTH : 0);
@@ -200,7 +174,9 @@ export class HistoryView {
     const compacted = `; revisions before ${countText(this.#oldest)} were compacted`;
     return [
       title,
-      row(`   what each changed${this.#oldest > 1 ? compacted : ""}`, { dimColor: true }),
+      row(`   what each changed${unread || (this.#oldest > 1 ? compacted : "")}`, {
+        dimColor: true,
+      }),
       ...sideBySide(
         left,
         right.map((spans) => [{ text: " " }, ...spans]),
@@ -270,16 +246,6 @@ export class HistoryView {
     const options = { ...callOptions(), repeatable: true };
     return (await this.#access.call(KVService.range, request, options)).kvs[0];
   }
-}
-
-/** The last ones of some versions, without their values. */
-async function newest(versions: AsyncIterable<KeyVersion>): Promise<Version[]> {
-  const found: Version[] = [];
-  for await (const { value, ...facts } of versions) {
-    found.push({ ...facts, bytes: value?.length });
-    if (found.length > VERSIONS_MAX) found.shift();
-  }
-  return found;
 }
 
 /** The time of day, and without seconds the date if that is not today; empty if it is not known. */

@@ -10,7 +10,8 @@ import {
   type RangeRequest,
   RangeResponse,
 } from "../../../src/api/gen/etcdserverpb.ts";
-import { rangeOfSnapshot } from "../../../src/cli/keys/snapshot-range.ts";
+import { withSnapshot } from "../../../src/cli/keys/snapshot-source.ts";
+import { rangeOf } from "../../../src/cli/keys/stored-range.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
@@ -58,8 +59,9 @@ test("random ranges of a snapshot equal the server's", async () => {
     // With a target but no order, etcd applies the limit before it sorts. `get --snapshot` sorts all pairs.
     if (request.sortOrder === 0 && request.sortTarget !== 0 && request.limit > 0) continue;
     const served = await client.unary(KVService.range, request);
-    expect(plain(await rangeOfSnapshot(path, request)), JSON.stringify(request)).toEqual(
-      plain(served),
+    const stored = await withSnapshot(path, request.revision ?? 0, (keys) =>
+      rangeOf(keys, request),
     );
+    expect(plain(stored), JSON.stringify(request)).toEqual(plain(served));
   }
 });

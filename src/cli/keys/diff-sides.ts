@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The two states that the flags of `diff` select.
+
+import { readIdentities } from "../../offline/archive/identities.ts";
+import type { Target } from "../../offline/archive/target.ts";
+import type { Call } from "../command.ts";
+import { type Session, withClient } from "../connect.ts";
+import { badArguments } from "../failures/exit-code.ts";
+import { pointInTime } from "../flags/point-in-time.ts";
+import { archiveOf, wantedTimeline } from "../flags/recovery-flags.ts";
+import type { KeyRange } from "../key-range.ts";
+import { offlineNow } from "../util/database.ts";
+import type { OpenKeys } from "./key-source.ts";
+import { withKeys } from "./open-keys.ts";
+import { RevisionTimes } from "./revision-times.ts";
+
+/** The earliest time that an error suggests is rounded up to a second. */
+const ROUNDING_MS = 1000;
+
+export async function diffSides(call: Call, session: Session, range: KeyRange) {
+  const { values } = call;
+  const [snapshot, identity] = [values.text("snapshot"), values.text("identity")];
+  const keys =
+    (revision: number, path = ""): OpenKeys =>
+    (work) =>
+      withKeys(call, session, { range, revision, snapshot: path }, work);
+  const start = startOf(call);
+  const after = keys(values.counter("to-rev"));
+  const archive = values.text("from") === "" ? undefined : archiveOf(values);
+  if (archive !== undefined) {
+    const { archivedSides } = await import("./diff-archive.ts");
+    return { after, ...(await archivedSides(call, archive, start)) };
+  }
+  if (start?.kind === "time") {
+    const advice = "--from-rev REVISION, --snapshot FILE or --from BACKUP_DIRECTORY";
+    const find = (times: RevisionTimes) => times.revisionAt(start.unixMs, advice);
+    const { options } = session;
+    return {
+      before: keys(await withClient(options, () => RevisionTimes.with(options, find))),
+      after,
+    };
+  }
+  const revision = values.counter("from-rev");
+  if (identity === "") return { before: keys(revision, snapshot), after };
+  const { withLocalSnapshot } = await import("../util/chosen-backup.ts");
+  const identities = offlineNow(() => readIdentities(identity));
+  const before: OpenKeys = (work) =>
+    withLocalSnapshot(snapshot, identities, (path) => keys(revision, path)(work));
+  return { before, after };
+}
+
+/** The revision or the time to compare from; undefined for a snapshot or the newest backup. */
+function startOf({ values }: Call): Exclude<Target, { kind: "latest" }> | undefined {
+  const [since, at, snapshot] = [values.text("since"), values.text("at"), values.text("snapshot")];
+  const revision = values.counter("from-rev");
+  const isArchive = values.text("from") !== "" || at !== "" || wantedTimeline(values) !== "";
+  // The revision may be one of the snapshot.
+  const points = [since !== "", at !== "", snapshot !== "" || revision !== 0].filter(Boolean);
+  if (points.length > 1 || (isArchive ? snapshot !== "" : points.length === 0)) {
+    throw badArguments(
+      "diff needs one starting point: --since TIME, --from-rev REVISION, --snapshot FILE or --from DIRECTORY",
+    );
+  }
+  if (values.changed("identity") && !isArchive && snapshot === "")
+    throw badArguments("--identity needs --from or --snapshot");
+  const stray = ["at", "until"].find((name) => values.text(name) !== "");
+  if (stray !== undefined && values.text("from") === "")
+    throw badArguments(`--${stray} needs --from with a directory`);
+  if (values.changed("until") && values.changed("to-rev"))
+    throw badArguments("set only one of --until and --to-rev");
+  if (at !== "") return { kind: "time", unixMs: pointInTime("at", at) };
+  if (since === "") return revision === 0 ? undefined : { kind: "revision", revision };
+  const unixMs = pointInTime("since", since);
+  if (unixMs > Date.now() + ROUNDING_MS)
+    throw badArguments(`--since ${since} is in the future; times without Z or an offset are local`);
+  return { kind: "time", unixMs };
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { randomUUID } from "node:crypto";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
+import { GrpcCode } from "../../api/rpc-errors.ts";
+import { DiskError, type DiskFile } from "../../base/contracts/disk.ts";
+import { FILE_MODE } from "../../base/file-modes.ts";
+import { siBytes } from "../../base/si-bytes.ts";
+import { type Client, RpcError, snapshotStream, snapshotTimeoutMs } from "../../client/index.ts";
+import { diskSpace } from "../../platform/disk-space.ts";
+import { NodeDisk } from "../../platform/node-disk.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
+
+/** The temporary directory may be on the member's own volume, which must not fill up. */
+const FREE_SPACE_FACTOR = 2;
+
+/**
+ * Downloads a snapshot into a file without a name, which vanishes however the command ends.
+ * Returns the reason instead if this user or machine cannot have one.
+ */
+export async function memberSnapshot(
+  client: Client,
+  patienceMs: number,
+  report: (done: number, total: number) => void,
+): Promise<DiskFile | string> {
+  const [disk, directory] = [new NodeDisk(), tmpdir()];
+  let file: DiskFile | undefined;
+  let [size, lastPieceMs, pauseMs] = [0, Date.now(), 0];
+  try {
+    const asking = { deadlineMs: Date.now() + patienceMs, repeatable: true, isOptional: true };
+    const { dbSize } = await client.call(MaintenanceService.status, {}, asking);
+    const path = join(directory, `etcdx-history-${randomUUID()}`);
+    file = disk.open(path, "create-exclusive", FILE_MODE);
+    disk.removeFile(path);
+    const { usedBytes, limitBytes } = diskSpace(directory);
+    if (limitBytes - usedBytes < FREE_SPACE_FACTOR * dbSize) {
+      file.close();
+      return `${directory} has less than ${siBytes(FREE_SPACE_FACTOR * dbSize)} free; set TMPDIR`;
+    }
+    const deadlineMs = Date.now() + Math.max(snapshotTimeoutMs(dbSize), patienceMs);
+    await snapshotStream(
+      client,
+      { deadlineMs },
+      {
+        onConnected: () => {},
+        onPiece: ({ blob, remainingBytes }) => {
+          file?.write(blob, size);
+          size += blob.length;
+          report(size, size + remainingBytes);
+          [lastPieceMs, pauseMs] = [Date.now(), Math.max(pauseMs, Date.now() - lastPieceMs)];
+        },
+      },
+    );
+    return file;
+  } catch (error) {
+    file?.close();
+    if (error instanceof DiskError) return `${error.message}; set TMPDIR`;
+    if (!(error instanceof RpcError)) throw error;
+    if (error.code === GrpcCode.unimplemented) return "the endpoint serves none";
+    if (/permission denied/.test(error.details)) return "it needs the root role";
+    if (error.code !== GrpcCode.deadlineExceeded || size === 0) throw error;
+    const isSteady = Math.max(pauseMs, Date.now() - lastPieceMs) < patienceMs;
+    if (isSteady) return "the connection is too slow; raise --command-timeout";
+    const text = `a snapshot timed out after ${siBytes(size)}, because this command or the member was paused; try again`;
+    throw new CommandFailure(ExitCode.error, text, { cause: error });
+  }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { withoutCredentials } from "../../base/bucket-url.ts";
+import { variableOf } from "../../base/flag-input.ts";
+import { shellWord } from "../../base/shell-word.ts";
+import type { CallOptions, Client } from "../../client/index.ts";
+import type { Target } from "../../offline/archive/target.ts";
+import type { Call } from "../command.ts";
+import type { Session } from "../connect.ts";
+import { badArguments } from "../failures/exit-code.ts";
+import {
+  type ArchiveFlags,
+  archiveOf,
+  periodEnd,
+  recoveryTarget,
+} from "../flags/recovery-flags.ts";
+import { type KeyRange, prefixRange } from "../key-range.ts";
+import { Selection } from "./selection.ts";
+
+/** The flags that select the archive. */
+const ARCHIVE_FLAGS = ["from", "timeline", "history", "identity"];
+/** The flags that select the cluster. */
+const CLUSTER_FLAGS = ["cacert", "cert", "key", "discovery-srv", "discovery-srv-name"];
+const SECURITY_FLAGS = ["insecure-transport", "insecure-discovery", "insecure-skip-tls-verify"];
+
+/** The command line of `undo --prefix`. */
+export interface WantedUndo {
+  readonly prefix: string;
+  readonly range: KeyRange;
+  readonly target: Exclude<Target, { kind: "latest" }>;
+  /** Undefined for the first change after the target. */
+  readonly until: Target | undefined;
+  /** `--deleted`: only keys that do not exist now are written. */
+  readonly isDeletedOnly: boolean;
+  readonly selection: Selection;
+  /** Undefined to use only the cluster's history. */
+  readonly archive: ArchiveFlags | undefined;
+}
+
+export interface UndoQuery extends WantedUndo {
+  readonly call: Call;
+  readonly session: Session;
+  readonly client: Client;
+  readonly options: () => CallOptions;
+}
+
+export function wantedUndo({ values }: Call, prefix: string): WantedUndo {
+  const [to, isDeletedOnly] = [values.text("to"), values.bool("deleted")];
+  if ((to !== "") === values.changed("rev"))
+    throw badArguments("undo --prefix needs one point to return to: --to REVISION or --to TIME");
+  const target = recoveryTarget(to || String(values.counter("rev")));
+  if (target.kind === "latest") throw badArguments("--to must be a revision or a time");
+  const until = periodEnd(values.text("until") || (isDeletedOnly ? "latest" : ""), target, "to");
+  const [selection, archive] = [new Selection(values), archiveOf(values)];
+  return { prefix, range: prefixRange(prefix), target, until, isDeletedOnly, selection, archive };
+}
+
+export interface OtherUndo {
+  /** What it does, ready for a shell. */
+  readonly words: string;
+  readonly prefix?: string;
+  /** Instead of this command's selection. */
+  readonly selection?: readonly string[];
+}
+
+/** Another undo with the cluster and the archive of this one, ready to run. */
+export function undoCommand(query: UndoQuery, other: OtherUndo): string {
+  const { values, environment } = query.call;
+  const { words, prefix = query.prefix, selection = query.selection.flags } = other;
+  // A flag that repeats a variable is an error.
+  const given = (name: string): boolean =>
+    values.changed(name) && !environment[variableOf("ETCDCTL_", name)];
+  // Without a password, the command asks for it.
+  const user = values.text("password") ? values.text("user") : values.text("user").split(":")[0];
+  const flags = [
+    ...[...ARCHIVE_FLAGS, ...CLUSTER_FLAGS]
+      .filter(given)
+      .map((name) => `--${name}=${values.text(name)}`),
+    ...SECURITY_FLAGS.filter(given).map((name) => `--${name}=${values.bool(name)}`),
+    ...(given("user") ? [`--user=${user}`] : []),
+    ...["drop-expired-leases", "include-locks"].flatMap((name) =>
+      values.bool(name) ? `--${name}` : [],
+    ),
+    ...(given("endpoints") ? [`--endpoints=${query.session.options.endpoints.join()}`] : []),
+  ].map((flag) => withoutCredentials(flag));
+  const rest = [...selection, ...flags, ...(prefix.startsWith("-") ? ["--"] : []), prefix];
+  return `etcdx ctl undo ${words} ${rest.map(shellWord).join(" ")}`;
+}
