@@ -14,11 +14,9 @@ import { CALL_MS, FOLLOWER_MS, RESPONSE_BYTES_MAX } from "./limits.ts";
 /** As a key it is the first one, and as the end of a range the end of all keys. */
 export const ZERO = Uint8Array.of(0);
 
-const DENIALS: ReadonlySet<string> = new Set([
-  rpcErrors.permissionDenied.message,
-  rpcErrors.userEmpty.message,
-  rpcErrors.authFailed.message,
-]);
+/** The maintenance service of etcd 3.5 has the prefix `auth`. */
+const DENIAL =
+  /^(?:etcdserver|auth): (?:permission denied|user name is empty|user (?:name )?not found|authentication failed)/;
 
 /** The cluster rejects the credentials. Waiting does not help, so the command exits. */
 export class AccessError extends Error {
@@ -47,7 +45,7 @@ export function isError(error: unknown, known: { readonly message: string }): bo
 }
 
 export function isDenial(error: unknown): boolean {
-  return error instanceof RpcError && DENIALS.has(error.details);
+  return error instanceof RpcError && DENIAL.test(error.details);
 }
 
 /** A linearizable read. */

@@ -53,7 +53,8 @@ export class Recorder {
         const cause = await this.#followOneMember(signal);
         if (signal.aborted) break;
         if (cause instanceof AccessError || cause instanceof WalError) throw cause;
-        this.#report(failureAdvice(cause));
+        const isOther = cause instanceof OtherHistory;
+        this.#report(`${isOther ? "the cluster has changed: " : ""}${failureAdvice(cause)}`);
         this.#pauseMs = Math.min(Math.max(2 * this.#pauseMs, RECONNECT_MS_MIN), RECONNECT_MS_MAX);
         await delay(this.#pauseMs, undefined, { signal }).catch(() => {});
       }
@@ -74,12 +75,15 @@ export class Recorder {
     }
     accept(source, this.recording === undefined);
     const recording = this.recording ?? (await this.#begin(source, undefined));
+    let wasCurrent = false;
     const cause = await recording.follow(source, signal, () => {
+      wasCurrent = true;
       [this.problem, this.#pauseMs, this.#logged.text] = [undefined, 0, ""];
       const fields = { endpoint: source.endpoint, revision: recording.log.revision };
       logger.log("info", CALLER, "recording the cluster's writes", fields);
     });
-    if (cause instanceof OtherHistory) await this.#replace(recording, source, cause);
+    // A new connection must confirm it: a paused member of etcd can serve one stale read.
+    if (cause instanceof OtherHistory && !wasCurrent) await this.#replace(recording, source, cause);
     return cause;
   }
 
@@ -89,8 +93,8 @@ export class Recorder {
 
   async #replace(old: Recording, source: Source, { message }: OtherHistory): Promise<void> {
     const { disk, paths, logger } = this.#options;
-    await old.stop();
     this.recording = undefined;
+    await old.stop();
     const [aside, isArchived] = [
       `${paths.wal}.previous`,
       old.status.archive.chainEnd >= old.log.index,
