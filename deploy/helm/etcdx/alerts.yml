@@ -200,6 +200,21 @@ groups:
         annotations:
           summary: "The archive of {{ $labels.instance }} has a new gap"
           runbook_url: docs/alerts.md#etcdarchivegap
+      - alert: EtcdBackupBehind
+        expr: etcdx_backup_lag_seconds > 30 or time() - etcdx_backup_restorable_seconds > 600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The backups of {{ $labels.instance }} lack the recent writes"
+          runbook_url: docs/alerts.md#etcdbackupbehind
+      # A pod that is gone is no target, so it is not down.
+      - alert: EtcdBackupStopped
+        expr: count by (job) (last_over_time(etcdx_backup_revision[1d])) unless count by (job) (etcdx_backup_revision)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "etcdx backup of {{ $labels.job }} is not running"
+          runbook_url: docs/alerts.md#etcdbackupstopped
       # Any member's upload is enough.
       - alert: EtcdBucketBehind
         expr: >-

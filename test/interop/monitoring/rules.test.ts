@@ -152,6 +152,17 @@ const cases: readonly [name: string, change: Series, ...alerts: string[]][] = [
     { etcdx_observer_lag_seconds: 30, etcdx_observer_restorable_seconds: NOW - 600 },
   ],
   ["observer without a backup", { etcdx_observer_restorable_seconds: 0 }, "EtcdObserverBehind"],
+  ["backup command that lags", { etcdx_backup_lag_seconds: 31 }, "EtcdBackupBehind"],
+  ["backup command without a backup", { etcdx_backup_restorable_seconds: 0 }, "EtcdBackupBehind"],
+  [
+    "backup command that is up to date",
+    {
+      etcdx_backup_lag_seconds: 30,
+      etcdx_backup_restorable_seconds: NOW - 600,
+      etcdx_backup_revision: 5,
+    },
+  ],
+  ["backup command that has exited", { etcdx_backup_revision: "5x10 stale" }, "EtcdBackupStopped"],
   ["promoted observer", { 'etcdx_observer_problem kind="voter"': 1 }, "EtcdObserverProblem"],
   ["odd voter", { 'etcdx_observer_odd_voter member="b"': 1 }, "EtcdObserverVotersDiffer"],
   [
