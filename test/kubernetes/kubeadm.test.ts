@@ -51,6 +51,30 @@ async function observe(node: Namespace): Promise<void> {
   await expect.poll(compared).toBeGreaterThan(0);
 }
 
+test.runIf(canRun)("the static pod of etcdx backup serves an undo", async () => {
+  const node = await Namespace.forTest("static-backup");
+  const [start] = procedure("With kubeadm", "continuous-backup.md");
+  onTestFinished(
+    async () => void (await shell("rm -f /etc/kubernetes/manifests/etcdx-backup.yaml")),
+  );
+  await node.run(`mkdir /var/lib/etcdx-backup\n${start?.replace("/opt/etcdx", ROOT)}`, {
+    IMAGE: "etcdx",
+  });
+  const create = (name: string) =>
+    `kubectl create configmap ${name} -o jsonpath={.metadata.resourceVersion}`;
+  const revision = await node.run(create("undone"));
+  const etcdx = "kubectl -n kube-system exec etcdx-backup-$(hostname) -- etcdx";
+  await node.run(`kubectl delete configmap undone; ${etcdx} ctl compaction $(${create("later")})`);
+  const from = "--from /var/lib/etcdx-backup/backups";
+  expect(await node.run(`${etcdx} doctor ${from} || true`)).toContain(
+    "the backups protect this cluster",
+  );
+  await node.run(
+    `${etcdx} ctl undo --prefix /registry/configmaps/${node.name}/undone --to ${revision} ${from} --yes`,
+  );
+  expect(await node.run("kubectl get configmap undone -o name")).toBe("configmap/undone");
+});
+
 test.runIf(canRun)(
   "a control plane goes back to etcd, gets an observer, switches to etcdx, and is upgraded",
   async () => {

@@ -68,9 +68,16 @@ export class Runbook {
     }
   }
 
-  /** Adds the blocks of a section; `range` selects some of them, as `slice` does. */
-  follow(page: string, heading: string, member = 1, range: readonly number[] = []): void {
-    for (const { mark, text } of blocksOf(page, heading).slice(...range)) {
+  /** Adds the blocks of a section; `range` selects some of them, as `slice` does, and `adapt` changes each. */
+  follow(
+    page: string,
+    heading: string,
+    member = 1,
+    range: readonly number[] = [],
+    adapt = (text: string) => text,
+  ): void {
+    for (const { mark, text: written } of blocksOf(page, heading).slice(...range)) {
+      const text = adapt(written);
       const place = /^sh on=(\w+)$/.exec(mark)?.[1] ?? "workstation";
       if (mark === "text") this.#expected.push(this.#localized(text).trim());
       else if (place === "workstation") this.add(text);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The shipped units under systemd, installed as the manual says: one member, and its observer.
+// The shipped units under systemd, installed as the manual says: one member, its observer, and its backup.
 
 import { test } from "vitest";
 import { orLeftOut } from "../../support/harness/left-out.ts";
@@ -14,7 +14,7 @@ property() { systemctl show --value -p $2 $1; }
 expect_user() { [ "$(ps -o user= -p $(property $1 MainPID))" = etcdx ]; }`;
 
 test.runIf(boots)(
-  "a member and an observer run in their units",
+  "a member, an observer and a backup run in their units",
   { timeout: SCRIPT_MS_MAX + 10_000 },
   async () => {
     const book = await Runbook.create();
@@ -53,6 +53,16 @@ test.runIf(boots)(
     );
     book.follow("observer.md", "Leave");
     book.add('[ "$(etcdx ctl member list | wc -l)" = 1 ]');
+    book.add(
+      'sleep() { [ "$(property etcdx-backup NRestarts)" = 0 ] || exit 1; command sleep "$@"; }',
+    );
+    book.follow("continuous-backup.md", "Start it", 4, [0, 3]);
+    book.add("unset -f sleep");
+    book.add(
+      `expect_user etcdx-backup; etcdx ctl get a --snapshot /var/lib/etcdx-backup/backups/*.db | grep kept
+      systemctl stop etcdx-backup; [ $(property etcdx-backup Result) = success ]`,
+      4,
+    );
     book.add(
       "[ $(property etcdx NRestarts) = 0 ]; systemctl stop etcdx; [ $(property etcdx Result) = success ]",
       1,
