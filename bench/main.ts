@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // `npm run bench`. See bench/README.md.
 
+import { backupSeconds, listBackup, runBackup } from "./backup.ts";
 import { buildsSeconds, listBuilds, runBuilds } from "./builds.ts";
 import { requireGoLoad } from "./cluster/go-load.ts";
 import { listWorkloadRows, runWorkloads, workloadSeconds } from "./cluster/main.ts";
@@ -46,6 +47,7 @@ const PARTS: Record<Options["parts"][number], Part> = {
   scenarios: { list: listScenarios, run: runScenarios, seconds: scenarioSeconds },
   distant: { list: listDistant, run: runDistant, seconds: distantSeconds },
   observer: { list: listObserver, run: runObserver, seconds: (_, it) => observerSeconds(it) },
+  backup: { list: listBackup, run: runBackup, seconds: (_, it) => backupSeconds(it) },
   builds: { list: listBuilds, run: runBuilds, seconds: (_, it) => buildsSeconds(it) },
   large: { list: listLarge, run: runLarge, seconds: (_, it) => largeSeconds(it) },
   faults: { list: listFaults, run: compareFaults },

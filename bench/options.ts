@@ -17,6 +17,7 @@ Without PART, the first three run.
   day            one member and three under a light load for 20 minutes, with TLS, probes and scrapes
   distant        one caller and the steady load, with a round trip of 1, 10 and 50 ms between members
   observer       what an observer costs a cluster of etcd, beside a learner of etcd
+  backup         what etcdx backup costs a cluster of etcd
   builds         a little of the first two, against itself and the builds of --against
   large          the whole life of a large store, from its load to its restore
   faults         what clients see under one fault at a time; needs root
@@ -58,6 +59,7 @@ const PARTS = [
   "scenarios",
   "distant",
   "observer",
+  "backup",
   "builds",
   "large",
   "faults",
