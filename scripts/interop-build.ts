@@ -48,7 +48,10 @@ const current: Build = {
  */
 const older: readonly Build[] = ["3.5", "3.6", "3.5.0", "3.6.0"].map((version) => ({
   folder: `go-${version}`,
-  programs: { [`etcd-${version}`]: "go.etcd.io/etcd/server/v3" },
+  programs: {
+    [`etcd-${version}`]: "go.etcd.io/etcd/server/v3",
+    ...(!version.endsWith(".0") && { [`etcdutl-${version}`]: "go.etcd.io/etcd/etcdutl/v3" }),
+  },
   sources: ["go.mod", "go.sum"],
 }));
 

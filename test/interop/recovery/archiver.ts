@@ -8,7 +8,9 @@ import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { metricIn, metricsText, readMetric } from "../../support/harness/metrics.ts";
 import { etcdxCommand, type ServerCommand } from "../../support/harness/server-command.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
+import { RecordedCluster } from "../backup/recorded-cluster.ts";
 import { ObservedCluster, POLL, RELEASES } from "../observer/observed-cluster.ts";
+import { RealStates } from "./real-states.ts";
 
 /** The voters keep this many entries, so that a short absence can need a Raft snapshot. */
 export const LOG_ENTRIES = 200;
@@ -25,25 +27,35 @@ const VOTERS = RELEASES.map(({ name, words }): ServerCommand => {
   };
 });
 
-/** The one member of a cluster of etcd that has an archive: an observer, or the third voter. */
+/** What writes the archive of a cluster of etcd: an observer, the third voter, or `etcdx backup` as a client. */
 export class Archiver {
   readonly cluster: TestCluster;
   readonly endpoint: string;
   readonly backups: string;
   /** The periods in which the member or its cluster did not respond promptly, as Unix times. */
   readonly faults: [from: number, to: number][] = [];
-  readonly #observer: ObservedCluster | undefined;
+  /** Only for a client, whose entries are not etcd's own. */
+  readonly states: RealStates | undefined;
+  /** The process, unless it is a voter. */
+  readonly #observer: ObservedCluster | RecordedCluster | undefined;
 
-  private constructor(observed: ObservedCluster, voterBackups: string | undefined) {
+  private constructor(observed: ObservedCluster | RecordedCluster, voterBackups?: string) {
     this.cluster = observed.cluster;
+    this.states = observed instanceof RecordedCluster ? new RealStates(this.cluster) : undefined;
     this.#observer = voterBackups === undefined ? observed : undefined;
     this.endpoint = this.#observer?.endpoint ?? this.cluster.endpoints[VOTER_AT] ?? "";
     this.backups = voterBackups ?? observed.backups;
   }
 
   /** @param release the position of the voters' etcd in `RELEASES` */
-  static async create(role: "observer" | "voter", release: number): Promise<Archiver> {
+  static async create(role: "observer" | "voter" | "client", release: number): Promise<Archiver> {
     const etcd = VOTERS[release] ?? expect.unreachable();
+    if (role === "client") {
+      const recorded = await RecordedCluster.create([etcd], { hasDefaultTimeouts: true });
+      await recorded.put("first", "1");
+      await recorded.start();
+      return new Archiver(recorded);
+    }
     const backups = role === "voter" ? tempDir() : undefined;
     const flags = [`--backup-dir=${backups}`, "--archive", "--archive-interval=1s"];
     const observed = await ObservedCluster.create(backups ? [etcd, etcd, etcdxCommand()] : [etcd], {
@@ -53,6 +65,12 @@ export class Archiver {
     await (backups ? observed.cluster.lead(0) : observed.start());
     await expect.poll(() => archiver.metric("etcdx_last_backup_seconds"), POLL).toBeGreaterThan(0);
     return archiver;
+  }
+
+  /** The flags with which `doctor` reports on the archive. */
+  get doctorFlags(): string[] {
+    if (this.states === undefined) return [`--endpoints=${this.endpoint}`];
+    return [`--endpoints=${this.cluster.endpoints}`, `--from=${this.backups}`];
   }
 
   metric(name: string): Promise<number> {
@@ -68,13 +86,14 @@ export class Archiver {
     let isRunning = true;
     const run = async (): Promise<void> => {
       for (let [sinceMs, revision] = [Date.now(), 0]; isRunning; await delay(PROBE_PAUSE_MS)) {
-        const [status, read] = await Promise.all([
-          own.unary(MaintenanceService.status, {}),
+        const [reached, read] = await Promise.all([
+          this.states
+            ? this.metric("etcdx_backup_revision")
+            : own.unary(MaintenanceService.status, {}).then(({ header }) => header?.revision),
           voter.unary(KVService.range, { key: Uint8Array.of(0) }),
         ]).catch(() => []);
         const isSlow = Date.now() - sinceMs > PROBE_PAUSE_MS + SLOW_PROBE_MS;
-        if (isSlow || (status?.header?.revision ?? -1) < revision)
-          this.faults.push([sinceMs, Date.now()]);
+        if (isSlow || (reached ?? -1) < revision) this.faults.push([sinceMs, Date.now()]);
         [sinceMs, revision] = [Date.now(), read?.header?.revision ?? revision];
       }
       for (const client of [own, voter]) client.close();
@@ -118,14 +137,15 @@ export class Archiver {
     for (const at of cluster.members.keys())
       await expect.poll(() => cluster.versions(at), POLL).toMatchObject({ storage: version });
     await cluster.lead(0);
+    // A client that was disconnected by the restart is late for a moment longer.
+    if (this.states) await this.restorable();
     this.faults.push([fromMs, Date.now()]);
   }
 
   async #caughtUp(): Promise<void> {
     const { header } = await this.cluster.status(0);
-    await expect
-      .poll(() => this.metric("etcd_debugging_mvcc_current_revision"), POLL)
-      .toBe(header?.revision);
+    const name = this.states ? "etcdx_backup_revision" : "etcd_debugging_mvcc_current_revision";
+    await expect.poll(() => this.metric(name), POLL).toBe(header?.revision);
   }
 
   /** Waits until the metrics say that the directory has every write so far. */

@@ -5,6 +5,7 @@
 import * as calls from "./call-events.ts";
 import * as cluster from "./cluster-events.ts";
 import * as connections from "./connection-events.ts";
+import * as recorder from "./recorder-events.ts";
 import type { RouteName } from "./routes.ts";
 import type { Repeater, Stage } from "./stage.ts";
 import * as store from "./store-events.ts";
@@ -64,6 +65,10 @@ export const EVENTS: readonly LeakEvent[] = [
   serial("upload", every(10), 30, store.upload),
   serial("bucket-down", WEEK_SECONDS / 15, 6, store.bucketDown),
   serial("comparison", every(300), 8, store.comparison),
+  { ...serial("recorder-revision", every(0.01), 300, recorder.revision), callers: 16 },
+  serial("recorder-renewal", every(10), 2, recorder.renewal),
+  serial("recorder-reconnect", HOURLY, 15, recorder.reconnect),
+  serial("recorder-snapshot", HOURLY, 6, recorder.snapshot),
   serial("election", HOURLY, 30, cluster.election),
   serial("raft-snapshot", DAILY, 2, cluster.raftSnapshot),
   serial("membership", 52, 2, cluster.membership),

@@ -45,6 +45,8 @@ export class Stage implements AsyncDisposable {
   /** They replace shipped flags of the same name. */
   readonly flags: readonly string[];
   command: ServerCommand;
+  /** If set, the members only serve this process, and are not measured. */
+  onlySubject: Subject | undefined;
   readonly #clients: GrpcClient[] = [];
   readonly #proxies: Subject[] = [];
   #cluster: TestCluster | undefined;
@@ -79,6 +81,7 @@ export class Stage implements AsyncDisposable {
   }
 
   get subjects(): Subject[] {
+    if (this.onlySubject !== undefined) return [this.onlySubject];
     const members = this.cluster.members.flatMap(({ name, dataDir, process }, at) => {
       const metrics = () => this.#scrape(at);
       return process === undefined ? [] : { name, pid: process.pid, dataDir, metrics };
