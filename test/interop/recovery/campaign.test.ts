@@ -14,6 +14,8 @@ import { PRECISION_MS, Targets } from "./targets.ts";
 
 const [FIRST = 1, LAST = FIRST] = (process.env["RECOVERY_SEEDS"] ?? "1-5").split("-").map(Number);
 const TARGETS = Number(process.env["RECOVERY_TARGETS"] ?? 34);
+const ROLES = ["voter", "observer", "client", "client"] as const;
+const ROLE = ROLES.find((role) => role === process.env["RECOVERY_ROLE"]);
 const RUN_MS_MAX = 900_000;
 const SILENCE_MS = PRECISION_MS + 1000;
 
@@ -33,7 +35,7 @@ class Run {
   }
 
   burst = (): Promise<void> => this.history.write(10 + this.#random.intBelow(LOG_ENTRIES / 4));
-  compaction = (): Promise<void> => this.history.compact();
+  compaction = (): Promise<void> => this.history.compact(() => this.#archiver.states?.record());
   upgrade = (): Promise<void> => this.#archiver.upgrade();
 
   silence = async (): Promise<void> => {
@@ -54,7 +56,11 @@ class Run {
   snapshot = async (): Promise<void> => {
     const before = this.history.revision;
     const signal = this.#random.pick(["SIGTERM", "SIGKILL"] as const);
-    await this.#archiver.without(signal, () => this.history.write(3 * LOG_ENTRIES));
+    await this.#archiver.without(signal, async () => {
+      await this.history.write(3 * LOG_ENTRIES);
+      // A client needs no Raft snapshot. Its gap is a compacted backlog.
+      if (this.#archiver.states) await this.compaction();
+    });
     if (!(await this.doctor()).includes("has unprotected writes")) {
       const { revision = 0, stderr } = await this.targets.replay("latest");
       const hasSnapshot =
@@ -72,13 +78,13 @@ class Run {
   };
 
   async doctor(): Promise<string> {
-    return (await runEtcdx(["doctor", `--endpoints=${this.#archiver.endpoint}`])).stdout;
+    return (await runEtcdx(["doctor", ...this.#archiver.doctorFlags])).stdout;
   }
 }
 
 const CASES = Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at).map((seed) => ({
   seed,
-  role: seed % 4 === 0 ? ("voter" as const) : ("observer" as const),
+  role: ROLE ?? ROLES[seed % ROLES.length] ?? "client",
   release: (seed - 1) % RELEASES.length,
   faults: seed % 5 === 0 ? "no faults" : seed % 5 === 2 ? "absences" : "absences and snapshots",
 }));

@@ -59,8 +59,9 @@ export class History {
     this.#changes.sort((a, b) => a.revision - b.revision);
   }
 
-  async compact(): Promise<void> {
+  async compact(before?: () => unknown): Promise<void> {
     await this.write(1);
+    await before?.();
     const request = { revision: this.revision, physical: true };
     await this.#cluster.ask(0, (client) => client.unary(KVService.compact, request));
   }

@@ -12,9 +12,14 @@ import { blocksOf, root } from "../../integration/docs/pages.ts";
 import { KubeApiserver } from "../../support/harness/kube-apiserver.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
+import { RecordedCluster } from "../backup/recorded-cluster.ts";
 import { ETCD, ObservedCluster } from "../observer/observed-cluster.ts";
 
 const POLL = { interval: 1000, timeout: 180_000 };
+const SOURCES = [
+  { name: "an observer", create: ObservedCluster.create },
+  { name: "etcdx backup", create: RecordedCluster.create },
+];
 const hasPrograms = ["kubectl", "kube-apiserver", "kube-controller-manager"].every(
   (program) => spawnSync(program, ["--help"]).status === 0,
 );
@@ -68,11 +73,11 @@ function startControllers(kubeconfig: string): () => Promise<void> {
   return stop;
 }
 
-test.runIf(orLeftOut(hasPrograms, "the programs of Kubernetes are missing"))(
-  "all deleted objects come back after a compaction, and good writes stay",
+test.runIf(orLeftOut(hasPrograms, "the programs of Kubernetes are missing")).each(SOURCES)(
+  "all deleted objects come back from $name after a compaction, and good writes stay",
   { timeout: 900_000 },
-  async () => {
-    const observed = await ObservedCluster.create([ETCD]);
+  async ({ create }) => {
+    const observed = await create([ETCD]);
     await observed.start();
     const cwd = tempDir();
     const server = await KubeApiserver.start(observed.cluster.endpoints, cwd);

@@ -74,6 +74,7 @@ export class Targets {
       .map((line) => line.split(" ").slice(2))
       .filter(([key]) => key?.startsWith(PREFIX));
     expect.soft(Object.fromEntries(pairs), stderr).toEqual(this.#history.keysAt(revision));
+    await this.#archiver.states?.compare(this.#scratch, revision);
     return { stderr, revision };
   }
 
