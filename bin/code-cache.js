@@ -4,16 +4,15 @@
 // Node's compile cache is made before a file runs, so it lacks every function that is compiled at its
 // first call. This cache is made after a successful command, and has them.
 //
-// A file is a stamp of Node and the bundle, a CRC-32 of the code, and the code. V8 checks only the
-// length of the source, and runs damaged code.
+// A file is a stamp of Node and the bundle, and then the code twice. V8 checks only the length of the
+// source, and runs damaged code. Comparing two copies takes a tenth of the time that Node needs to load a
+// module with a checksum.
 
 const fs = require("node:fs");
 const { createRequire } = require("node:module");
 const { pathToFileURL } = require("node:url");
 const { Script } = require("node:vm");
-const { crc32 } = require("node:zlib");
 
-const CHECKSUM_BYTES = 4;
 /** Many times the size of the code. A larger file is not ours. */
 const FILE_BYTES_MAX = 16 << 20;
 
@@ -22,8 +21,6 @@ const FILE_BYTES_MAX = 16 << 20;
  * unusable file when the process exits with 0.
  */
 function requireCached(bundle, cache) {
-  // Node has no checksum before 22.2.
-  if (crc32 === undefined) return { program: require(bundle), keep() {} };
   const { ino, size, ctimeMs } = fs.statSync(bundle);
   const stamp = Buffer.from(`${process.version} ${process.arch} ${ino} ${size} ${ctimeMs}\n`);
   const cachedData = readCode(cache, stamp);
@@ -46,24 +43,23 @@ function readCode(cache, stamp) {
     const stat = fs.lstatSync(cache, { throwIfNoEntry: false });
     if (!stat?.isFile() || stat.uid !== process.getuid() || stat.size > FILE_BYTES_MAX) return;
     const stored = fs.readFileSync(cache);
-    const code = stored.subarray(stamp.length + CHECKSUM_BYTES);
+    const middle = (stamp.length + stored.length) / 2;
+    const code = stored.subarray(stamp.length, middle);
     const isOurs = stamp.equals(stored.subarray(0, stamp.length));
-    if (isOurs && stored.readUInt32LE(stamp.length) === crc32(code)) return code;
+    if (isOurs && code.length > 0 && code.equals(stored.subarray(middle))) return code;
   } catch {
-    // It is unreadable, or ends before its checksum.
+    // An unreadable cache is like none.
   }
 }
 
 function writeCode(cache, stamp, script) {
-  // Killed writers leave only this one file. If one renames another's unfinished file, the checksum fails.
+  // Killed writers leave only this one file. If one renames another's unfinished file, its copies differ.
   const part = `${cache}.part`;
   try {
     fs.rmSync(part, { force: true });
     const descriptor = fs.openSync(part, "wx", 0o600);
     const code = script.createCachedData();
-    const checksum = Buffer.alloc(CHECKSUM_BYTES);
-    checksum.writeUInt32LE(crc32(code));
-    fs.writeFileSync(descriptor, Buffer.concat([stamp, checksum, code]));
+    fs.writeFileSync(descriptor, Buffer.concat([stamp, code, code]));
     fs.renameSync(part, cache);
   } catch {
     // A full or read-only disk, or another writer: the next start compiles again.

@@ -33,14 +33,14 @@ export function isReadable(text: string): boolean {
   return text.isWellFormed() && !/[^\P{Cc}\t\n\r]|\ufffd/u.test(text);
 }
 
-const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
-
 /**
  * A key, or a line of a value: unchanged, including backslashes, unless a terminal might interpret
  * it.
  */
 export function printable(told: ByteText): string {
-  return PRINTABLE.test(told) ? told : escapeForTerminal(told);
+  // The test for ASCII spares most commands the time to load Unicode's classes.
+  const isPrintable = /^[ -~]*$/.test(told) || /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u.test(told);
+  return isPrintable ? told : escapeForTerminal(told);
 }
 
 /** Like {@link printable}, but also escapes characters whose width terminals disagree about. */

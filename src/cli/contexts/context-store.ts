@@ -3,7 +3,15 @@
 // A context is the client file `contexts/NAME.json` in the user's configuration directory. The file
 // `current-context` beside that directory names the one that commands use unasked.
 
-import fs from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
 import { errorText } from "../../base/error-text.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
@@ -15,9 +23,13 @@ import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts
 import { readSettings, type Settings, settingsObject } from "../flags/client-config.ts";
 import { readTextFile } from "../json-file.ts";
 
-/** Safe as a file's name, as a word of a shell, and on a terminal. */
-const NAME = /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._@-]{0,62}$/u;
 const ENDING = ".json";
+
+/** Whether a text is safe as a file's name, as a word of a shell, and on a terminal. */
+function isName(text: string): boolean {
+  // Unicode's classes take a millisecond to load, which each command would pay.
+  return /^[a-z][\w-]{0,62}$/.test(text) || /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._@-]{0,62}$/u.test(text);
+}
 
 /** The contexts of the user. */
 export class ContextStore {
@@ -37,24 +49,24 @@ export class ContextStore {
 
   /** @throws {CommandFailure} for an invalid name */
   fileOf(name: string): string {
-    if (NAME.test(name)) return this.#path("contexts", name + ENDING);
+    if (isName(name)) return this.#path("contexts", name + ENDING);
     const rule = "use up to 63 letters, digits and . _ @ -, and begin with a letter or digit";
     throw badArguments(`invalid context name ${goQuote(name)}: ${rule}`);
   }
 
   names(): string[] {
-    if (this.#directory === undefined || !fs.existsSync(this.#path("contexts"))) return [];
+    if (this.#directory === undefined || !existsSync(this.#path("contexts"))) return [];
     const path = this.#path("contexts");
-    return attempt(`read ${path}`, () => fs.readdirSync(path))
+    return attempt(`read ${path}`, () => readdirSync(path))
       .flatMap((file) => (file.endsWith(ENDING) ? file.slice(0, -ENDING.length) : []))
-      .filter((name) => NAME.test(name))
+      .filter((name) => isName(name))
       .sort();
   }
 
   /** @throws {CommandFailure} if there is no such context */
   existingFileOf(name: string): string {
     const path = this.fileOf(name);
-    if (fs.existsSync(path)) return path;
+    if (existsSync(path)) return path;
     const known = this.names().join(", ");
     const others = known === "" ? "add it with etcdx ctl context add" : `the contexts: ${known}`;
     throw badArguments(`no context is called ${name}; ${others}`);
@@ -68,14 +80,14 @@ export class ContextStore {
   /** @throws {CommandFailure} if its file is unreadable */
   current(): string | undefined {
     const path = this.#directory && this.#path("current-context");
-    if (path === undefined || !fs.existsSync(path)) return undefined;
+    if (path === undefined || !existsSync(path)) return undefined;
     let name: string;
     try {
       name = readTextFile(path).trim();
     } catch (error) {
       throw badArguments(errorText(error));
     }
-    if (name === "" || NAME.test(name)) return name || undefined;
+    if (name === "" || isName(name)) return name || undefined;
     throw badArguments(
       `${path} must contain only the name of a context: run etcdx ctl context use`,
     );
@@ -85,7 +97,7 @@ export class ContextStore {
   use(name: string | undefined): void {
     const path = this.#path("current-context");
     if (name !== undefined) writePrivate(path, `${name}\n`);
-    else attempt(`remove ${path}`, () => fs.rmSync(path, { force: true }));
+    else attempt(`remove ${path}`, () => rmSync(path, { force: true }));
   }
 
   save(name: string, settings: Settings): void {
@@ -94,26 +106,26 @@ export class ContextStore {
 
   remove(name: string): void {
     const path = this.existingFileOf(name);
-    attempt(`remove ${path}`, () => fs.rmSync(path));
+    attempt(`remove ${path}`, () => rmSync(path));
   }
 }
 
 /** Replaces a file atomically by one that only its owner can read. */
 function writePrivate(path: string, text: string): void {
   let parent = dirname(path);
-  while (!fs.existsSync(parent) && parent !== dirname(parent)) parent = dirname(parent);
+  while (!existsSync(parent) && parent !== dirname(parent)) parent = dirname(parent);
   // The user could neither read nor remove what root leaves in the home directory.
-  if (process.getuid?.() === 0 && fs.statSync(parent).uid !== 0)
+  if (process.getuid?.() === 0 && statSync(parent).uid !== 0)
     throw badArguments(`${parent} belongs to another user: run the command with sudo -H`);
   const part = `${path}.${process.pid}.part`;
   attempt(`write ${path}`, () => {
-    fs.mkdirSync(dirname(path), { recursive: true, mode: DIRECTORY_MODE });
-    fs.rmSync(part, { force: true });
+    mkdirSync(dirname(path), { recursive: true, mode: DIRECTORY_MODE });
+    rmSync(part, { force: true });
     try {
-      fs.writeFileSync(part, text, { mode: FILE_MODE, flag: "wx", flush: true });
-      fs.renameSync(part, path);
+      writeFileSync(part, text, { mode: FILE_MODE, flag: "wx", flush: true });
+      renameSync(part, path);
     } finally {
-      fs.rmSync(part, { force: true });
+      rmSync(part, { force: true });
     }
     syncPath(dirname(path));
   });

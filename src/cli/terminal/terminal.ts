@@ -2,6 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { readSync, writeSync } from "node:fs";
+import { isatty } from "node:tty";
 import { errorCode, systemErrorText } from "../../base/system-error.ts";
 import { blockFor } from "../../base/wait-while.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
@@ -47,10 +48,9 @@ export function processTerminal(): Terminal {
     line: (hidden) => (hidden && process.stdin.isTTY ? readHiddenLine() : readLine()),
     input: () => process.stdin,
     // Some remote shells give a terminal no size.
-    errorColumns: () =>
-      process.stderr.isTTY ? process.stderr.columns || COLUMNS_DEFAULT : undefined,
-    outIsTerminal: () => process.stdout.isTTY,
-    inIsTerminal: () => process.stdin.isTTY,
+    errorColumns: () => (isatty(STDERR) ? process.stderr.columns || COLUMNS_DEFAULT : undefined),
+    outIsTerminal: () => isatty(1),
+    inIsTerminal: () => isatty(0),
   };
 }
 
