@@ -20,15 +20,18 @@ const FIXED32 = 5;
 
 type Members = Record<string, unknown>;
 
-/** The names come from outside: `__proto__` is an ordinary one here. */
+/** For maps, whose names come from outside: `__proto__` is an ordinary one here. */
 const noMembers = (): Members => Object.create(null) as Members;
 
-/** The object in a value; undefined if Kubernetes has not written it. */
-export function decodeKubernetes(value: Uint8Array): Members | undefined {
+/**
+ * The object in a value; undefined if Kubernetes has not written it.
+ * @param isBrief leaves the entries of `managedFields` in protobuf empty, which saves half the time
+ */
+export function decodeKubernetes(value: Uint8Array, isBrief = false): Members | undefined {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
   if (startsWith(bytes, ENCRYPTED)) return { encryptedByKubeApiserver: encryption(bytes) };
   try {
-    if (startsWith(bytes, PROTOBUF)) return stored(new WireReader(bytes, PROTOBUF.length));
+    if (startsWith(bytes, PROTOBUF)) return stored(new WireReader(bytes, PROTOBUF.length), isBrief);
     if (bytes[0] !== 0x7b) return undefined;
     return parseExactJson(bytes.toString()) as Members;
   } catch (error) {
@@ -49,7 +52,7 @@ function encryption(bytes: Buffer): string {
 }
 
 /** The envelope of every object: its type, then its bytes. */
-function stored(reader: WireReader): Members {
+function stored(reader: WireReader, isBrief: boolean): Members {
   let type: Members = {};
   let raw: WireReader | undefined;
   while (reader.position < reader.end) {
@@ -59,8 +62,20 @@ function stored(reader: WireReader): Members {
     else reader.skip(tag);
   }
   const { groups, messages } = fieldTables();
-  const rows = messages[`${groups[String(type["apiVersion"])]}.${type["kind"]}`] ?? [];
+  const all = messages[`${groups[String(type["apiVersion"])]}.${type["kind"]}`] ?? [];
+  const rows = isBrief ? retyped(all, OBJECT_META, BRIEF_META) : all;
   return { kind: type["kind"], apiVersion: type["apiVersion"], ...(raw && message(raw, rows)) };
+}
+
+const META = "k8s.io.apimachinery.pkg.apis.meta.v1";
+const OBJECT_META = `${META}.ObjectMeta`;
+/** Types that only a brief decoding uses. */
+const BRIEF_META = "brief metadata";
+const SKIPPED = "skipped";
+let briefMeta: readonly FieldRow[] | undefined;
+
+function retyped(rows: readonly FieldRow[], from: string, to: string): FieldRow[] {
+  return rows.map((row) => (row[2] === from ? [row[0], row[1], to, row[3], row[4]] : row));
 }
 
 const TYPE_META: readonly FieldRow[] = [
@@ -69,7 +84,8 @@ const TYPE_META: readonly FieldRow[] = [
 ];
 
 function message(reader: WireReader, rows: readonly FieldRow[]): Members {
-  const members = noMembers();
+  // The names of fields are ours, and an ordinary object is faster.
+  const members: Members = {};
   while (reader.position < reader.end) {
     const tag = reader.tag();
     const row = rows.find(([number]) => number === tag >>> 3);
@@ -128,6 +144,16 @@ function readValue(reader: WireReader, type: string): unknown {
       return exactNumber(reader.int64());
     case "double":
       return fixed(reader, 8).getFloat64(0, true);
+    case BRIEF_META:
+      briefMeta ??= retyped(
+        fieldTables().messages[OBJECT_META] ?? [],
+        `${META}.ManagedFieldsEntry`,
+        SKIPPED,
+      );
+      return message(reader.nested(), briefMeta);
+    case SKIPPED:
+      reader.nested();
+      return null;
     default:
       return objectOf(reader.nested(), type);
   }

@@ -64,7 +64,9 @@ export function searchPair({ key, value }: KeyValue, query: Query): Found {
     if (isSelected(all[at] ?? "")) selected.push(at);
   }
   const isBinary = selected.length > 0 && !isReadable(text);
-  return { key, isKeySelected, lines: withContext(all, selected, query), isBinary, unread };
+  const hasMasks = decoded !== undefined && selected.length > 0;
+  const shown = (hasMasks && kubernetesLines(key, value, query.view)) || all;
+  return { key, isKeySelected, lines: withContext(shown, selected, query), isBinary, unread };
 }
 
 function withContext(

@@ -2,6 +2,7 @@
 //
 // The one rule for what people see of a Kubernetes object, in `top`, in differences and in searches.
 
+import { binaryString } from "../../base/binary-string.ts";
 import { decodeBytes } from "../../base/byte-text.ts";
 import { isReadable } from "../../base/terminal-text.ts";
 import { decodeKubernetes, isStoredByKubernetes } from "../kubernetes/decode.ts";
@@ -27,8 +28,8 @@ const SECRET_KEY = /^\/(?:registry|kubernetes\.io)\/secrets\//;
 const isMembers = (value: unknown): value is Members => typeof value === "object" && value !== null;
 
 /** The object in a value: protobuf, encrypted, or the JSON of a custom resource. */
-export function kubernetesObject(value: Uint8Array): Members | undefined {
-  if (isStoredByKubernetes(value)) return decodeKubernetes(value);
+export function kubernetesObject(value: Uint8Array, hasManagedFields = false): Members | undefined {
+  if (isStoredByKubernetes(value)) return decodeKubernetes(value, !hasManagedFields);
   if (value[0] !== 0x7b) return undefined;
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
   const object = bytes.includes('"apiVersion"') ? decodeKubernetes(value) : undefined;
@@ -37,7 +38,7 @@ export function kubernetesObject(value: Uint8Array): Members | undefined {
 
 /** Whether a pair is a Secret: by its key, or under any prefix by its object. */
 export function isSecret(key: Uint8Array, object: Members | undefined): boolean {
-  return isSecretObject(object) || SECRET_KEY.test(String.fromCharCode(...key.subarray(0, 24)));
+  return isSecretObject(object) || SECRET_KEY.test(binaryString(key.subarray(0, 24)));
 }
 
 function isSecretObject(object: Members | undefined): boolean {
@@ -51,7 +52,7 @@ export function kubernetesLines(
   view: View,
   mask: Mask = usualMask,
 ): string[] | undefined {
-  const object = kubernetesObject(value);
+  const object = kubernetesObject(value, view.showsManagedFields);
   const isKnown = isSecretObject(object) || object?.["encryptedByKubeApiserver"] !== undefined;
   if (!view.showsSecrets && !isKnown && isSecret(key, object)) return [mask("", value)];
   if (object === undefined) return undefined;

@@ -11,6 +11,8 @@ export class Omission {
 
 /** Text that is not mistaken for a number, a boolean, or the structure of YAML. */
 const PLAIN = /^(?![-+.]?\d[\d._eE+-]*$|(?:true|false|null|~)$)(?:[\w/.(\P{ASCII}]|-\S)/u;
+/** Most names and values, for which one quick test is enough. */
+const WORD = /^(?!true$|false$|null$)[A-Za-z][\w./-]*$/;
 const NEEDS_QUOTES = /: | #|[: ]$|\p{Cc}/u;
 
 /**
@@ -27,7 +29,8 @@ export function objectLines(object: object): string[] {
 function addMembers(lines: string[], object: object, first: string, indent: string): void {
   const isList = Array.isArray(object);
   let start = first;
-  for (const [name, value] of Object.entries(object)) {
+  for (const name in object) {
+    const value = (object as Record<string, unknown>)[name];
     if (value === undefined) continue;
     const head = isList ? `${start}-` : `${start}${scalar(name)}:`;
     const inner = `${indent}  `;
@@ -47,12 +50,13 @@ function addMembers(lines: string[], object: object, first: string, indent: stri
 
 function hasMembers(value: unknown): value is object {
   if (typeof value !== "object" || value === null || value instanceof Omission) return false;
-  return Object.keys(value).length > 0;
+  for (const _ in value) return true;
+  return false;
 }
 
 function scalar(value: unknown): string {
   if (typeof value === "string") {
-    if (PLAIN.test(value) && !NEEDS_QUOTES.test(value)) return value;
+    if (WORD.test(value) || (PLAIN.test(value) && !NEEDS_QUOTES.test(value))) return value;
     // Single quotes leave JSON in an annotation as it was written.
     return value.includes('"') && !/['\p{Cc}]/u.test(value) ? `'${value}'` : JSON.stringify(value);
   }
