@@ -334,7 +334,10 @@ export async function withClient<T>(
   try {
     client = new Client(options);
     if (options.login !== undefined) await logIn(client, options);
-    return await work(client);
+    const result = await work(client);
+    // Some work, such as the renewal of a lease, takes a closed client for its regular end.
+    if (client.hopeless !== undefined) throw client.hopeless;
+    return result;
   } catch (error) {
     if (error instanceof ClientOptionsError) {
       throw new CommandFailure(ExitCode.badConnection, error.message, { cause: error });

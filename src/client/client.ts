@@ -60,6 +60,7 @@ export class Client {
   #isClosed = false;
   /** Only kept with `onWait`. */
   #wasServed = false;
+  #hopeless: RpcError | undefined;
 
   /** @throws {ClientOptionsError} without endpoints or with contradictory limits */
   constructor(options: ClientOptions) {
@@ -94,6 +95,14 @@ export class Client {
 
   get isClosed(): boolean {
     return this.#isClosed;
+  }
+
+  /**
+   * The error with which `onWait` has closed the client, if it has.
+   * @internal
+   */
+  get hopeless(): RpcError | undefined {
+    return this.#hopeless;
   }
 
   /** Whether an endpoint is connected, and its member is not known to be unable to serve. */
@@ -133,6 +142,7 @@ export class Client {
     const { promise: givenUp, reject } = Promise.withResolvers<never>();
     const end = onWait((error) => {
       if (this.#wasServed || this.hasHealthyEndpoint) return;
+      this.#hopeless = error;
       reject(error);
       // A write that has failed for its caller must not be sent later.
       this.close();

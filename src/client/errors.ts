@@ -79,6 +79,14 @@ export function statusDetails(text: string): string {
   return text.replace(/^rpc error: code = \w+ desc = /, "");
 }
 
+/** The end of a wait that cannot succeed. It has the code of the timeout that would have followed. */
+export class HopelessError extends RpcError {
+  constructor(reason: string) {
+    super(GrpcCode.deadlineExceeded, reason);
+    this.message = reason;
+  }
+}
+
 /** Invalid client options. */
 export class ClientOptionsError extends Error {
   override readonly name = "ClientOptionsError";

@@ -27,6 +27,7 @@ export { pagesOf, parseEndpoint, type TlsOptions } from "./endpoint.ts";
 export { isHalting, isLeaderless, MEMBER_SEARCH_MS, memberProblemOf } from "./error-policy.ts";
 export {
   ClientOptionsError,
+  HopelessError,
   RpcError,
   statusDetails,
   statusText,

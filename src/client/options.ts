@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { TlsOptions } from "./endpoint.ts";
-import type { RpcError } from "./errors.ts";
+import type { HopelessError } from "./errors.ts";
 import type { Transport } from "./transport.ts";
 
 /** The client's identity: a user with a password, or an existing token. */
@@ -60,7 +60,7 @@ export interface ClientOptions {
    * Called when a call begins, or the wait for a connection; returns a function to call at its end.
    * `giveUp` ends the wait with an error, unless the client has ever reached a server.
    */
-  readonly onWait?: (giveUp: (error: RpcError) => void) => () => void;
+  readonly onWait?: (giveUp: (error: HopelessError) => void) => () => void;
   /** Whether a call that a rate limit rejects is repeated, with a later deadline. */
   readonly waitsForRateLimits?: boolean;
   /** Called for every failed attempt. */

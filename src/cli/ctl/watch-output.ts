@@ -5,7 +5,7 @@ import type { Event } from "../../api/gen/mvccpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import type { ByteText } from "../../base/byte-text.ts";
 import { goQuote, goQuoteBytes } from "../../base/go-quote.ts";
-import { RpcError, WatchRefusedError } from "../../client/index.ts";
+import { HopelessError, RpcError, WatchRefusedError } from "../../client/index.ts";
 import { printAnswer, type Session } from "../connect.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { runCommand } from "../run-command.ts";
@@ -34,6 +34,7 @@ export class WatchOutput {
         if (!response.created) await this.#take(response);
       }
     } catch (error) {
+      if (error instanceof HopelessError) throw error;
       if (!(error instanceof RpcError || error instanceof WatchRefusedError)) throw error;
       this.#end(error.message);
     }

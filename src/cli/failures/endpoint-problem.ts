@@ -61,8 +61,12 @@ async function portAdvice(options: ClientOptions, error: RpcError): Promise<stri
   // Go answers plain HTTP on a TLS port with status 400. Status 500 and above is a proxy's.
   if (version !== undefined && version.status !== 400 && version.status < 500)
     return `${name} serves HTTP but not etcd's API, as a metrics port does: use a client URL, usually on port 2379`;
-  if (security === "required" || (security === "optional" && options.tls !== undefined))
-    return undefined;
+  if (security === "required" || (security === "optional" && options.tls !== undefined)) {
+    // etcdx closes the connection after a certificate that it rejects, but says that it needs one.
+    const { certificate, key: _, ...tls } = options.tls ?? {};
+    const without = certificate && (await firstError({ endpoints: [endpoint], tls }));
+    return without && NO_CERTIFICATE.test(without.details) ? REJECTED : undefined;
+  }
   const secured = await firstError({ endpoints: [`https://${address}`] });
   const hasTls = secured === undefined || /x509: |remote error: tls/.test(secured.details);
   return hasTls

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { GrpcCode } from "../../api/rpc-errors.ts";
-import { type ClientOptions, RpcError } from "../../client/index.ts";
+import { type ClientOptions, HopelessError } from "../../client/index.ts";
 import { tellAdvice, tellCause } from "../failures/advice.ts";
 import { diagnose } from "../failures/diagnosis.ts";
 import { endpointProblems } from "../failures/endpoint-problem.ts";
@@ -15,7 +14,7 @@ const DIAGNOSIS_MS = 500;
 /** Without a clear answer the time doubles, at most this often. */
 const ROUNDS_MAX = 4;
 
-type GiveUp = (error: RpcError) => void;
+type GiveUp = (error: HopelessError) => void;
 
 /**
  * Shows a person that a command waits for its server, and why. It counts calls, since several may
@@ -50,12 +49,7 @@ export class Waiting {
     const problems = await endpointProblems(this.#options);
     if (!problems.every((problem) => problem?.isFinal)) return;
     const advice = [...new Set(problems.map((problem) => problem?.advice))].join("; ");
-    // With the code of a timeout, each command ends with the exit code that waiting would give.
-    const error = Object.assign(new RpcError(GrpcCode.deadlineExceeded, ""), {
-      message: advice,
-      details: advice,
-    });
-    for (const giveUp of this.#late) giveUp(error);
+    for (const giveUp of this.#late) giveUp(new HopelessError(advice));
   }
 
   async #show(): Promise<void> {
