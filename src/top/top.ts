@@ -136,9 +136,14 @@ export class Top {
     if (size.columns < SIZE_MIN.columns || size.rows < SIZE_MIN.rows) return smallFrame(size);
     const { state, context } = this.#options;
     const title = titleRow(state, this.#rounds.pace, size.columns, { context });
-    const last = [...this.#bannerRows(size), this.#keysRow(), this.#lastRow(size.columns)];
-    const bodySize = { columns: size.columns, rows: size.rows - 1 - last.length };
-    const rows = frame(size, title, this.#screen.rows(bodySize, this.#now()), last);
+    const banner = this.#bannerRows(size);
+    // The keys that work can depend on what fits, so the body is drawn before its two last rows.
+    const body = this.#screen.rows({ ...size, rows: size.rows - 3 - banner.length }, this.#now());
+    const rows = frame(size, title, body, [
+      ...banner,
+      this.#keysRow(),
+      this.#lastRow(size.columns),
+    ]);
     this.#drawn = rows;
     return rows;
   }

@@ -87,7 +87,7 @@ export class ContextStore {
     } catch (error) {
       throw badArguments(errorText(error));
     }
-    if (name === "" || isName(name)) return name || undefined;
+    if (isName(name)) return name;
     throw badArguments(
       `${path} must contain only the name of a context: run etcdx ctl context use`,
     );

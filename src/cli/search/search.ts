@@ -2,7 +2,6 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { type ByteText, decodeBytes } from "../../base/byte-text.ts";
-import { isReadable } from "../../base/terminal-text.ts";
 import { kubernetesLines, MANAGED_FIELDS, type View } from "../values/kubernetes-view.ts";
 import { textLines } from "../values/value-lines.ts";
 
@@ -63,7 +62,7 @@ export function searchPair({ key, value }: KeyValue, query: Query): Found {
   for (let at = 0; at < all.length && selected.length < query.linesMax; at++) {
     if (isSelected(all[at] ?? "")) selected.push(at);
   }
-  const isBinary = selected.length > 0 && !isReadable(text);
+  const isBinary = selected.length > 0 && (!text.isWellFormed() || text.includes("\0"));
   const hasMasks = decoded !== undefined && selected.length > 0;
   const shown = (hasMasks && kubernetesLines(key, value, query.view)) || all;
   return { key, isKeySelected, lines: withContext(shown, selected, query), isBinary, unread };

@@ -156,7 +156,7 @@ describe("what is wrong is told", () => {
     expect(found).toEqual([
       expect.stringContaining("requires TLS: use an https"),
       expect.stringContaining("--cert and --key"),
-      expect.stringContaining("does not accept the client certificate"),
+      expect.stringContaining("Error: the server does not accept the client certificate"),
     ]);
   });
 

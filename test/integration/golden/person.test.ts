@@ -244,3 +244,21 @@ test("an endpoint for members is called one", async () => {
     `${endpoint} is the port for members: use a client URL, such as http://h:2379`,
   );
 });
+
+test.each([
+  ["get a -o json", "Did you mean -w json?"],
+  ["get a --yaml", "Did you mean -w yaml?"],
+  ["get a -w jsno", "the formats are fields, json, protobuf, simple, table, yaml"],
+  ["rm a", "\tetcdx ctl del\n"],
+  ["import", "\tetcdx ctl load\n"],
+])("%s gets a hint", async (line, hint) => {
+  expect((await runForPerson(line.split(" "))).stderr).toContain(hint);
+});
+
+test("the status of a snapshot has labels", async () => {
+  const snapshot = join(import.meta.dirname, "../../support/fixtures/etcd-3.7.1/snapshot.db");
+  const terminal = new PersonsTerminal();
+  const program = ownProgram(utilProgram, "etcdx util");
+  await runProgram(program, ["snapshot", "status", snapshot], { environment: {}, terminal });
+  expect(terminal.stdout).toMatch(/^hash +\w+\nrevision +35\ntotal keys +\d+\n/);
+});

@@ -388,3 +388,13 @@ describe("TLS", () => {
     expect(outcome.stdout).toBe("OK\n");
   });
 });
+
+test("a shell is offered the flags of server and dev", () => {
+  const offered = (...words: readonly string[]): string => {
+    const program = join(import.meta.dirname, "../../../bin/etcdx");
+    const line = [program, "__completeNoDesc", ...words];
+    return spawnSync(process.execPath, line, { encoding: "utf8" }).stdout;
+  };
+  expect(offered("server", "--name", "a", "--data")).toBe("--data-dir\n:4\n");
+  expect(offered("dev", "--")).toBe("--port\n--sample\n:4\n");
+});

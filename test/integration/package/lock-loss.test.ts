@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { once } from "node:events";
+import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import {
   Etcd,
@@ -37,6 +38,16 @@ describe.each(transports)("on $transport", ({ transport }) => {
       clock.mockRestore();
     }
   }
+
+  test("a loss that a timer of Node reports is a LeaseLostError, and still an AbortError", async () => {
+    const led = etcd.election("wrapped").campaign("me", async ({ signal }) => {
+      await etcd.deleteAll({ prefix: "wrapped/" });
+      await pause(3_600_000, undefined, { signal });
+    });
+    await expect(led).rejects.toBeInstanceOf(LeaseLostError);
+    const cause = expect.any(LeaseLostError);
+    await expect(led).rejects.toMatchObject({ name: "AbortError", code: "ABORT_ERR", cause });
+  });
 
   test("work that blocks the event loop beyond the TTL sees the loss, and so does its caller", async () => {
     const seen: boolean[] = [];

@@ -6,6 +6,7 @@ import { Client } from "../../../src/library/client.ts";
 import { startEtcd } from "../../../src/library/embed.ts";
 import { furtherScreens } from "../../../src/top/screens.ts";
 import { Top } from "../../../src/top/top.ts";
+import { storedObject } from "./kubernetes-object.ts";
 import { wellCluster } from "./sample-cluster.ts";
 import { TerminalScreen } from "./terminal-screen.ts";
 
@@ -84,4 +85,27 @@ test("a search selects a key that is newer than the list", async () => {
   await put("omega", "2");
   await play("/omega\r", "> omega");
   await play("d", "Delete omega?");
+});
+
+test("a change far down in a long value is in sight, and a long change scrolls", async () => {
+  const { play, put } = await start();
+  const lines = Array.from({ length: 100 }, (_, at) => `line ${at}`);
+  await put("config", lines.join("\n"));
+  await put("config", lines.with(80, "changed").join("\n"));
+  await play("2", "> config");
+  expect(await play("h", "+ changed")).toMatch(/@ 77 unchanged lines.*- line 80/s);
+  expect(await play("j", "more rows")).toContain("J scroll down");
+  expect(await play("J".repeat(20), "+ line 99")).not.toContain("more rows");
+  await play("K".repeat(20), "+ line 0");
+});
+
+test("the history of a Secret hides its data until x is pressed", async () => {
+  const { call, play } = await start();
+  for (const password of ["first", "second"]) {
+    const value = storedObject({ kind: "Secret", apiVersion: "v1", data: { password } });
+    await call(KVService.put, { key: Buffer.from("db"), value });
+  }
+  await play("2", "> db");
+  await play("h", "+   password: (hidden, changed)");
+  await play("x", "+   password: second");
 });

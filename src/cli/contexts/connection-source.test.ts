@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeEach, expect, test } from "vitest";
+import { MemoryTerminal } from "../../../test/integration/golden/run-ctl.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
+import { openTimedSession } from "../connect.ts";
+import { parseFlags } from "../flags/flag-parser.ts";
+import { globalFlags } from "../flags/global-flags.ts";
+import { inCompatMode, ownProgram } from "../own-program.ts";
+import { ContextStore } from "./context-store.ts";
+import { platformSettings } from "./platform-settings.ts";
+
+const base = { name: "", summary: "", groups: [], commands: [], globalFlags };
+const OTHER = { ETCDCTL_ENDPOINTS: "other:1", ETCDCTL_USER: "eve:e" };
+let home: string;
+let store: ContextStore;
+
+beforeEach(() => {
+  home = tempDir();
+  store = new ContextStore({ HOME: home });
+  const prod = { endpoints: "a:1,b:1", user: "ann", password: "p" };
+  store.save("prod", new Map(Object.entries(prod)));
+  store.save("test", new Map(Object.entries({ endpoints: "t:1", user: "tom" })));
+  store.use("prod");
+});
+
+/** Where a command line connects, as whom, and what it says about that. */
+async function connection(line: string, variables = {}, program = ownProgram(base, "etcdx ctl")) {
+  const parsed = parseFlags(line.split(" ").filter(Boolean), program.globalFlags);
+  if (!parsed.ok) throw new Error(parsed.error);
+  const terminal = new MemoryTerminal("typed\n");
+  const environment = { HOME: home, ...variables };
+  const call = { ...parsed.words, words: [], program, terminal, environment };
+  const { options, context, deadlineMs } = await openTimedSession(call);
+  const to = `${Object.values(options.login ?? {}).join(":")}@${options.endpoints.join()}`;
+  return { to, context, deadlineMs, told: terminal.stderr, printed: terminal.stdout };
+}
+
+test.each([
+  ["", {}, "ann:p@a:1,b:1", "prod", /^$/],
+  ["--context prod", { ...OTHER, ETCDCTL_CACERT: "/missing" }, "ann:p@a:1,b:1", "prod", /^$/],
+  ["--context prod --endpoints http://b:1", {}, "ann:p@http://b:1", "prod", /^$/],
+  ["--context test --password q", {}, "tom:q@t:1", "test", /^$/],
+  ["", { ETCDCTL_CONTEXT: "test" }, "tom:typed@t:1", "test", /^Password for the context test/],
+  ["--endpoints x:1", { ETCDCTL_CONTEXT: "test" }, "@x:1", undefined, /^$/],
+  ["--endpoints x:1", {}, "@x:1", undefined, /^$/],
+  ["", OTHER, "eve:e@other:1", undefined, /prod is not used, because ETCDCTL_ENDPOINTS/],
+  ["--user u:v", {}, "u:v@127.0.0.1:2379", undefined, /prod is not used, because --user/],
+])("a context is used whole or not at all: %j %j", async (line, variables, to, context, told) => {
+  const found = await connection(line, variables);
+  expect(found).toMatchObject({ to, context, told: expect.stringMatching(told), printed: "" });
+});
+
+test.each([
+  ["--context prod --endpoints x:1", {}, /can only choose among its endpoints/],
+  ["--context prod --user u:v", {}, /--user cannot change it/],
+  ["--context=", {}, /invalid context name ""/],
+  ["--context ../prod", {}, /invalid context name/],
+  ["--context dev", {}, /no context is called dev; the contexts: prod, test/],
+  ["", { ...OTHER, ETCDCTL_CONTEXT: "prod" }, /are both set/],
+])("%j %j is refused", async (line, variables, message) => {
+  await expect(connection(line, variables)).rejects.toThrow(message);
+});
+
+test("etcdctl has no contexts, and a missing current one is never replaced by localhost", async () => {
+  store.remove("prod");
+  expect((await connection("", {}, inCompatMode(base))).to).toBe("@127.0.0.1:2379");
+  await expect(connection("")).rejects.toThrow("no context is called prod");
+});
+
+test("a context's timeout applies, and a password that others can read is reported", async () => {
+  store.save("slow", new Map(Object.entries({ endpoints: "s:1", "command-timeout": "1h" })));
+  const startMs = Date.now();
+  expect((await connection("--context slow")).deadlineMs - startMs).toBeGreaterThanOrEqual(
+    3_600_000,
+  );
+  chmodSync(store.fileOf("prod"), 0o644);
+  expect((await connection("")).told).toContain("other users can read the password");
+});
+
+test.each(["utf8", "utf16le"] as const)("the current context may be saved in %s", (encoding) => {
+  writeFileSync(join(home, ".config/etcdx/current-context"), "\uFEFFtest \r\n", encoding);
+  expect(store.current()).toBe("test");
+});
+
+test("a client file and the variables of another cluster do not exchange logins", async () => {
+  const file = store.fileOf("prod");
+  const named = { ETCDCTL_CLIENT_CONFIG: file };
+  store.use(undefined);
+  expect(await connection("", { ...named, ETCDCTL_ENDPOINTS: "other:1" })).toMatchObject({
+    to: "@other:1",
+    told: expect.stringContaining("ETCDCTL_ENDPOINTS sends this command to other:1"),
+  });
+  const same = await connection("", { ...named, ETCDCTL_ENDPOINTS: "http://b:1" });
+  expect(same).toMatchObject({ to: "ann:p@http://b:1", told: "" });
+  store.save("bare", new Map([["endpoints", "a:1"]]));
+  const flag = `--client-config ${store.fileOf("bare")}`;
+  expect(await connection(flag, { ...OTHER, ETCDCTL_CACERT: "/missing" })).toMatchObject({
+    to: "@a:1",
+    told: expect.stringContaining("ignoring ETCDCTL_CACERT, ETCDCTL_USER"),
+  });
+  const onlyLogin = await connection(flag, { ETCDCTL_USER: "u:v" });
+  expect(onlyLogin).toMatchObject({ to: "u:v@a:1", told: "" });
+});
+
+test.each([
+  [
+    "kubeadm",
+    "manifests/etcd.yaml",
+    "    - --listen-client-urls=",
+    "pki/etcd",
+    "ca",
+    "healthcheck-client",
+  ],
+  [
+    "k3s",
+    "server/db/etcd/config",
+    "listen-client-urls: ",
+    "server/tls/etcd",
+    "server-ca",
+    "client",
+  ],
+  [
+    "rke2",
+    "server/db/etcd/config",
+    "listen-client-urls: ",
+    "server/tls/etcd",
+    "server-ca",
+    "client",
+  ],
+])("the files of %s are found", (platform, member, setting, folder, ca, client) => {
+  expect(() => platformSettings(platform, home)).toThrow(/no such file.*--dir/);
+  const files = [`${ca}.crt`, `${client}.crt`, `${client}.key`].map((name) =>
+    join(home, folder, name),
+  );
+  for (const file of [...files, join(home, member)]) {
+    mkdirSync(join(file, ".."), { recursive: true });
+    writeFileSync(file, `a: b\n${setting}https://[::1]:2479,https://[fd00::1]:2479\n`);
+  }
+  expect([...platformSettings(platform, home).values()]).toEqual(["https://[::1]:2479", ...files]);
+});
