@@ -168,14 +168,16 @@ const lazyCommands: Plugin = {
 /** Leaves out the other programs and commands, which `isProbe` never lets run. */
 const onlyProbe: Plugin = {
   name: "only probe",
-  setup: (hooks) =>
-    hooks.onResolve(
-      { filter: /\?whole$|^\.\/commands\/(?:util|init|dev)\// },
-      ({ path, importer }) =>
-        /\/ctl\/(?:endpoint\/health|get|put|del)\.ts$/.test(importer)
-          ? undefined
-          : { path, external: true },
-    ),
+  setup: (hooks) => {
+    const filter = /\?whole$|^\.\/commands\/(?:util|init|dev)\//;
+    hooks.onResolve({ filter }, ({ path, importer }) =>
+      /\/ctl\/(?:endpoint\/health|get|put|del)\.ts$/.test(importer)
+        ? undefined
+        : { path, external: true },
+    );
+    const ofOwnFlags = /\/(?:stored-range|del-dry-run|decoded)\.ts$/;
+    hooks.onResolve({ filter: ofOwnFlags }, ({ path }) => ({ path, external: true }));
+  },
 };
 
 async function buildMain(name: string, ...plugins: readonly Plugin[]): Promise<Metafile> {

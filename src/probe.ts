@@ -15,5 +15,8 @@ export function isProbe(name: ProgramName, words: readonly string[]): boolean {
   const isTopic = name === "etcdx" && words[0] === "ctl";
   if (name !== "etcdctl" && !isTopic) return false;
   const { command } = findCommand(ctlProgram, isTopic ? words.slice(1) : words);
-  return COMMANDS.includes(command?.words.join(" ") ?? "");
+  // The code of the flags that etcdctl lacks, such as --snapshot, would make this bundle half as large again.
+  const isOwnFlag = (word: string): boolean =>
+    Object.hasOwn(command?.ownFlags ?? {}, /^--([^=]*)/.exec(word)?.[1] ?? "");
+  return COMMANDS.includes(command?.words.join(" ") ?? "") && !words.some(isOwnFlag);
 }

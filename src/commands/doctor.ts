@@ -3,6 +3,7 @@
 import { writeFile } from "node:fs/promises";
 import { type Call, command } from "../cli/command.ts";
 import { openSession, type Session } from "../cli/connect.ts";
+import { inContext } from "../cli/contexts/suggested-commands.ts";
 import { dataTextOf, pollingFlags } from "../cli/ctl/polling.ts";
 import { badArguments, CommandFailure } from "../cli/failures/exit-code.ts";
 import { failureText } from "../cli/failures/failure-text.ts";
@@ -56,7 +57,7 @@ async function run(call: Call): Promise<number> {
   const tools = await import("../doctor/index.ts");
   const isBundle = from !== "" && !tools.isBackupLocation(from);
   if (isBundle && scans) throw badArguments("--scan needs a cluster, so it excludes --from");
-  const session = await orUnknown(openSession(call));
+  const session = await orUnknown(openSession(call, { ignoresCurrentContext: isBundle }));
   const dataText = await dataTextOf(session.format);
 
   // The report itself shows calls that fail or wait.
@@ -67,7 +68,11 @@ async function run(call: Call): Promise<number> {
   if (scans)
     facts = { ...facts, scan: await scan(call, { ...session, options: atVoters(options, facts) }) };
   const diagnosis = tools.diagnose(facts);
-  terminal.out(dataText ? dataText(tools.reportData(diagnosis)) : tools.reportText(diagnosis));
+  terminal.out(
+    dataText
+      ? dataText(tools.reportData(diagnosis))
+      : inContext(tools.reportText(diagnosis), session.context),
+  );
 
   const files = {
     bundle: () => tools.bundleText(facts),

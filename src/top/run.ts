@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { X509Certificate } from "node:crypto";
+import { inContext } from "../cli/contexts/suggested-commands.ts";
 import { type ClientOptions, grpcTransport } from "../client/index.ts";
 import { ClusterState, Poll } from "../collector/index.ts";
 import type { Power } from "./changes.ts";
@@ -69,7 +70,8 @@ export async function runTop({
       out(dataText ? dataText(clusterJson(state)) : clusterText(state, isSeen, context));
       for (const { member, advice, command, remedy } of dataText ? [] : problemsOf(state)) {
         const next = remedy ? `${remedy.text}\n  ${remedy.command}\n` : "";
-        error?.(`${member ? `${member.name}: ` : ""}${advice}\n  ${command}\n${next}`);
+        const commands = inContext(`  ${command}\n${next}`, context);
+        error?.(`${member ? `${member.name}: ` : ""}${advice}\n${commands}`);
       }
       return statusLine(state).word === "WELL" ? 0 : 1;
     }

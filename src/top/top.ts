@@ -95,7 +95,7 @@ export class Top {
     this.#now = options.now ?? Date.now;
     this.#rounds = new Rounds(options.round, () => this.onChange());
     this.#screens = [
-      new ClusterScreen(options.state, options.clientOf, options.power),
+      new ClusterScreen(options.state, options.clientOf, options.power, options.context),
       ...(options.screens?.(() => this.#changed()) ?? []),
     ];
   }

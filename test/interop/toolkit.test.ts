@@ -175,7 +175,7 @@ test("grep keeps users' bytes from acting on a terminal, in every format", async
     "/odd/\\x1b[2J:red \\x1b[31m\n/odd/binary: binary value matches\n",
   );
   const records = [
-    { key: "/odd/\x1b[2J", line: 1, text: "red \x1b[31m" },
+    { key_base64: btoa("/odd/\x1b[2J"), line: 1, text_base64: btoa("red \x1b[31m") },
     { key: "/odd/binary", line: 1, text_base64: "/wByZWQ=" },
   ];
   const lines = (await ctl("grep red /odd/ -w json")).out.trimEnd().split("\n");
@@ -226,4 +226,36 @@ test("edit asks before it replaces JSON by something else, and names the context
     out: "OK\n",
     error: expect.stringContaining("Warning"),
   });
+});
+
+test("on a terminal, history, diff and undo show the lines that have changed", async () => {
+  const change = "    -         image: nginx:1.26\n    +         image: nginx:1.27\n";
+  const history = (await seen(`history ${WEB}`)).out;
+  expect(history).toContain("managedFields: (folded)");
+  expect(history.split("version 2\n")[1]).toBe(
+    `    @ 9 unchanged lines\n          spec:\n            containers:\n            - name: web\n${change}oldest available revision: 1\n`,
+  );
+  for (const line of [
+    `diff ${WEB} --from-rev 2 --values`,
+    `history --prefix ${WEB} --since 2 --values`,
+  ])
+    expect((await seen(line)).out, line).toContain(change);
+  const back = "    -         image: nginx:1.27\n    +         image: nginx:1.26\n";
+  expect((await seen(`undo ${WEB} --dry-run`)).out).toContain(back);
+  const asked = await seen(`undo --prefix ${WEB} --to 2`);
+  expect([asked.code, asked.out]).toEqual([1, expect.stringContaining(back)]);
+  expect(asked.error).toContain("[open] Write 1 key? [y/N]");
+  for (const line of [`history ${SECRET}`, `diff ${SECRET} --from-rev 1 --values`]) {
+    expect((await seen(line)).out).toContain("password: (hidden)");
+    expect((await seen(`${line} --show-secrets`)).out).toContain("password: hunter2");
+    expect((await ctl(line)).out).toContain("k8s\0");
+  }
+  expect((await seen("history --prefix /odd/ --values")).out).not.toContain("\x1b");
+});
+
+test("an empty get tells a person of the keys below it", async () => {
+  const hint = "no such key, but 2 keys have this prefix: add --prefix, or use ls\n";
+  expect(await seen("get /app/")).toEqual({ code: 0, out: "", error: hint });
+  expect((await seen("get /nothing")).error).toBe("");
+  expect(await ctl("get /app/")).toEqual({ code: 0, out: "", error: "" });
 });

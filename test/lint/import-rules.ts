@@ -215,6 +215,7 @@ export const importRules: readonly ImportRule[] = [
     "cli/keys",
     "cli/kubernetes",
     "cli/values",
+    "cli/contexts/suggested-commands.ts",
     "cli/terminal",
     "client",
     "api",

@@ -11,6 +11,7 @@ import { globalFlags } from "../flags/global-flags.ts";
 import { inCompatMode, ownProgram } from "../own-program.ts";
 import { ContextStore } from "./context-store.ts";
 import { platformSettings } from "./platform-settings.ts";
+import { inContext } from "./suggested-commands.ts";
 
 const base = { name: "", summary: "", groups: [], commands: [], globalFlags };
 const OTHER = { ETCDCTL_ENDPOINTS: "other:1", ETCDCTL_USER: "eve:e" };
@@ -140,4 +141,9 @@ test.each([
     writeFileSync(file, `a: b\n${setting}https://[::1]:2479,https://[fd00::1]:2479\n`);
   }
   expect([...platformSettings(platform, home).values()]).toEqual(["https://[::1]:2479", ...files]);
+});
+
+test("suggested commands name the context, unless they have endpoints", () => {
+  const advice = "etcdx ctl alarm disarm\netcdx ctl defrag --endpoints=a:1\n";
+  expect(inContext(advice, "prod")).toBe(advice.replace("ctl", "ctl --context=prod"));
 });

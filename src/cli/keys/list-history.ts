@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { rpcErrors } from "../../api/rpc-errors.ts";
 import { binaryString } from "../../base/binary-string.ts";
 import { encodeText } from "../../base/byte-text.ts";
 import { localTime } from "../../base/local-time.ts";
+import { RpcError } from "../../client/index.ts";
 import { pointText, type Target } from "../../offline/archive/target.ts";
 import type { Call } from "../command.ts";
 import { commandDeadline, openSession, type Session, withClient } from "../connect.ts";
@@ -16,20 +18,23 @@ import {
 } from "../flags/recovery-flags.ts";
 import { prefixRange } from "../key-range.ts";
 import { isInteractive } from "../terminal/interactive.ts";
+import { showsDifferences } from "../values/difference-text.ts";
 import type { PeriodQuery } from "./archived-versions.ts";
 import { historyOf } from "./cluster-history.ts";
+import { unlessStored } from "./open-keys.ts";
 import { warnOfEarlyProgress } from "./past.ts";
 import { Records } from "./records.ts";
 import { RevisionTimes } from "./revision-times.ts";
 import { Selection } from "./selection.ts";
 import { type SpelledValue, valueSpelling } from "./value-spelling.ts";
+import { type ReadEarlier, VersionDifferences } from "./version-differences.ts";
 import { type KeyVersion, versionsAfter } from "./versions.ts";
 
 interface Listing extends PeriodQuery {
   readonly call: Call;
   readonly session: Session;
   readonly showsTimes: boolean;
-  readonly write: (version: KeyVersion) => void;
+  readonly write: (version: KeyVersion, readEarlier?: ReadEarlier) => Promise<void>;
   readonly warn: (text: string) => void;
 }
 
@@ -38,14 +43,18 @@ export async function listHistory(call: Call): Promise<number> {
   const { values, terminal } = call;
   const [query, archive, selection] = [periodQuery(call), archiveOf(values), new Selection(values)];
   if (archive === undefined && values.changed("from")) throw badArguments("--from is empty");
-  const session = await openSession(call);
+  const session = await openSession(call, unlessStored(values));
   const records = await Records.open(call, session.format);
   const spell = await valueSpelling(values);
   const isPrefix = values.bool("prefix");
-  const write = (version: KeyVersion): void => {
+  const differences =
+    query.wantsValues && showsDifferences(call) ? new VersionDifferences(call) : undefined;
+  const write: Listing["write"] = async (version, readEarlier) => {
     if (!selection.has(binaryString(version.key))) return;
-    const shown = query.wantsValues && version.value ? spell(version.value) : undefined;
+    const shown =
+      query.wantsValues && version.value && !differences ? spell(version.value) : undefined;
     (isPrefix ? writeChange : writeVersion)(records, version, shown);
+    if (differences) records.tell([await differences.textOf(version, readEarlier)]);
   };
   const warn = (text: string): void => {
     records.flush();
@@ -88,7 +97,7 @@ async function fromArchive(listing: Listing, flags: ArchiveFlags): Promise<strin
   const listed = await listArchive(flags);
   return withArchive(listing.call, async (archive) => {
     const versions = new ArchivedVersions(archive, listed, listing, listing.warn);
-    for await (const version of versions) listing.write(version);
+    for await (const version of versions) await listing.write(version);
     const end = archive.obstacle?.kind === "end" ? ", where it ends" : "";
     return `read the archive from revision ${versions.firstRevision} to ${pointText(archive)}${end}`;
   });
@@ -111,9 +120,19 @@ function fromCluster(listing: Listing): Promise<string> {
       if (first < oldest) listing.warn(compacted);
       const shownTimes = listing.showsTimes ? times : new RevisionTimes([]);
       const versions = versionsAfter(history, range, Math.max(first, oldest), shownTimes);
+      const readEarlier: ReadEarlier = async ({ key, revision }) => {
+        try {
+          return (await history.read(key, revision - 1)).kv?.value;
+        } catch (error) {
+          if (error instanceof RpcError && error.details === rpcErrors.compacted.message)
+            return undefined;
+          throw error;
+        }
+      };
       for await (const version of versions) {
         if (version.revision > last) break;
-        listing.write(version);
+        // The first version of a single key is shown whole, as the base of the others.
+        await listing.write(version, range.rangeEnd === undefined ? undefined : readEarlier);
       }
       return `oldest available revision: ${oldest}`;
     }),

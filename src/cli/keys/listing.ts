@@ -6,7 +6,7 @@ import { openSession } from "../connect.ts";
 import { badArguments, ExitCode } from "../failures/exit-code.ts";
 import { type KeyRange, prefixRange } from "../key-range.ts";
 import type { KeySource } from "./key-source.ts";
-import { wantedKeys, withKeys } from "./open-keys.ts";
+import { unlessStored, wantedKeys, withKeys } from "./open-keys.ts";
 import { Records } from "./records.ts";
 
 /** The context of a command that reads the keys with a prefix. */
@@ -23,7 +23,7 @@ export async function readPrefix(
   work: (reading: Reading) => Promise<void>,
 ): Promise<number> {
   const prefix = onePrefix(call);
-  const session = await openSession(call);
+  const session = await openSession(call, unlessStored(call.values));
   const records = await Records.open(call, session.format);
   const range = prefixRange(prefix);
   try {

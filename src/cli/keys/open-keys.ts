@@ -2,7 +2,7 @@
 
 import type { Target } from "../../offline/archive/target.ts";
 import type { Call } from "../command.ts";
-import { durationMs, type Session, withClient } from "../connect.ts";
+import { durationMs, type Session, type SessionOptions, withClient } from "../connect.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import type { FlagValues } from "../flags/flag.ts";
 import { type ArchiveFlags, archiveOf, recoveryTarget } from "../flags/recovery-flags.ts";
@@ -19,6 +19,11 @@ export interface Wanted {
   readonly snapshot: string;
   /** The archive to read instead of a cluster, and the flag that has its target. */
   readonly archive?: ArchiveFlags & { readonly target: Target; readonly flag: string };
+}
+
+/** For a command that reads `--snapshot` or `--from` instead of a cluster, and then needs no password. */
+export function unlessStored(values: FlagValues): SessionOptions {
+  return { ignoresCurrentContext: values.ownText("snapshot") + values.ownText("from") !== "" };
 }
 
 /** The keys that the flags of `keyFlags` select. */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { bytesOf } from "../../base/binary-string.ts";
 import { RpcError } from "../../client/index.ts";
@@ -8,6 +9,8 @@ import { commandDeadline, openSession, withClient } from "../connect.ts";
 import { counted } from "../counted.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { needsItsService } from "../kubernetes/object-key.ts";
+import { isConfirmed } from "../terminal/confirmation.ts";
+import { differenceText, showsDifferences } from "../values/difference-text.ts";
 import { readingOptions } from "./cluster-source.ts";
 import { type PrefixHistory, prefixHistory } from "./prefix-history.ts";
 import { Records } from "./records.ts";
@@ -18,6 +21,8 @@ import { type UndoQuery, wantedUndo } from "./undo-query.ts";
 
 /** Writes in flight. */
 const WRITERS = 16;
+/** The preview has the changed lines of this many keys, and of each at most this many. */
+const SHOWN = { keys: 20, changedLines: 40, wholeValueLines: 5 };
 const LEASE_DENIED = "permission denied for it, or for another key of its lease";
 
 /** `undo --prefix`: previews, asks, and then writes each key if it has not changed since. */
@@ -38,7 +43,7 @@ export async function undoPrefix(call: Call, prefix: string): Promise<number> {
     const history = await prefixHistory(query);
     const steps = await plan(query, history);
     const writes = steps.filter(isWrite);
-    preview(records, query, history, steps);
+    preview(records, query, history, steps, await differencesOf(query, writes));
     for (const warning of [...history.warnings, ...wanted.selection.warnings()]) warn(warning);
     if (wanted.target.kind === "time" && !wanted.isDeletedOnly) warn(otherWrites(query, history));
     const warnOfKept = (among: readonly Step[]): void => {
@@ -53,7 +58,7 @@ export async function undoPrefix(call: Call, prefix: string): Promise<number> {
       records.tell([`To repeat this, use --until ${untilRevision} instead of the time.\n`]);
     records.flush();
     if (!isDryRun && writes.length > 0) {
-      confirm(call, writes.length);
+      confirm(query, writes.length);
       for (const isLast of [false, true])
         await write(
           query,
@@ -103,15 +108,32 @@ function totals(steps: readonly Step[], words: readonly string[]): string {
     .join(", ");
 }
 
+/** For a person, the lines that the first writes would change. */
+async function differencesOf({ call, client, options }: UndoQuery, writes: readonly Step[]) {
+  const texts = new Map<Step, string>();
+  for (const step of showsDifferences(call) ? writes.slice(0, SHOWN.keys) : []) {
+    const [key, after] = [bytesOf(step.name), step.before?.value];
+    const { kvs } = await client.call(KVService.range, { key }, { ...options(), repeatable: true });
+    const before = kvs[0]?.value;
+    const linesMax = before && after ? SHOWN.changedLines : SHOWN.wholeValueLines;
+    texts.set(step, differenceText(call, { key, before, after }, linesMax));
+  }
+  return texts;
+}
+
 function preview(
   records: Records,
   { isDeletedOnly, selection }: UndoQuery,
   { targetRevision, changes }: PrefixHistory,
   steps: readonly Step[],
+  differences: ReadonlyMap<Step, string>,
 ): void {
   const { untilRevision } = changes;
   const excluded = steps.filter(({ action }) => action === "exclude");
-  for (const step of steps) if (step.action !== "exclude") records.tell(lineOf(step));
+  for (const step of steps)
+    if (step.action !== "exclude") records.tell([...lineOf(step), differences.get(step) ?? ""]);
+  if (differences.size > 0 && differences.size < steps.filter(isWrite).length)
+    records.tell([`Values are shown for the first ${SHOWN.keys} keys; diff --values shows all.\n`]);
   for (const step of excluded) if (step.reason !== undefined) records.tell(lineOf(step));
   const scope =
     untilRevision === 0
@@ -137,12 +159,11 @@ function preview(
     ]);
 }
 
-function confirm({ values, terminal }: Call, count: number): void {
+function confirm({ call: { values, terminal }, session }: UndoQuery, count: number): void {
   if (values.bool("yes")) return;
   if (!terminal.inIsTerminal())
     throw new CommandFailure(ExitCode.error, "not changed: without a terminal, confirm with --yes");
-  terminal.error(`Write ${counted(count, "key")}? [y/N] `);
-  if (!/^y(es)?$/i.test(terminal.line(false)?.trim() ?? ""))
+  if (!isConfirmed(terminal, session.context, `Write ${counted(count, "key")}?`))
     throw new CommandFailure(ExitCode.error, "not changed");
 }
 

@@ -8,6 +8,7 @@ import type { Target } from "../../offline/archive/target.ts";
 import type { Call } from "../command.ts";
 import type { Session } from "../connect.ts";
 import { badArguments } from "../failures/exit-code.ts";
+import { CLIENT_CONFIG } from "../flags/client-config.ts";
 import {
   type ArchiveFlags,
   archiveOf,
@@ -65,14 +66,26 @@ export interface OtherUndo {
 
 /** Another undo with the cluster and the archive of this one, ready to run. */
 export function undoCommand(query: UndoQuery, other: OtherUndo): string {
-  const { values, environment } = query.call;
+  const { call } = query;
+  const { values, environment } = call;
   const { words, prefix = query.prefix, selection = query.selection.flags } = other;
   // A flag that repeats a variable is an error.
-  const given = (name: string): boolean =>
+  const isFlag = (name: string): boolean =>
     values.changed(name) && !environment[variableOf("ETCDCTL_", name)];
+  const isTyped = (name: string): boolean =>
+    call.words.some((word) => word === `--${name}` || word.startsWith(`--${name}=`));
+  // A context is used whole. Without the file, its settings would mix with the variables.
+  const { context } = query.session;
+  const file = isTyped(CLIENT_CONFIG) ? `--${CLIENT_CONFIG}=${values.text(CLIENT_CONFIG)}` : "";
+  const saved = context === undefined ? file : `--context=${context}`;
+  const given = (name: string): boolean => {
+    if (ARCHIVE_FLAGS.includes(name) || saved === "") return isFlag(name);
+    return isTyped(name) && context === undefined;
+  };
   // Without a password, the command asks for it.
   const user = values.text("password") ? values.text("user") : values.text("user").split(":")[0];
   const flags = [
+    ...(saved === "" ? [] : [saved]),
     ...[...ARCHIVE_FLAGS, ...CLUSTER_FLAGS]
       .filter(given)
       .map((name) => `--${name}=${values.text(name)}`),

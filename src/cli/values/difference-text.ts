@@ -5,11 +5,17 @@ import type { Call } from "../command.ts";
 import { counted } from "../counted.ts";
 import { viewOf } from "../flags/view-flags.ts";
 import { inColour } from "../terminal/colour.ts";
+import { isInteractive } from "../terminal/interactive.ts";
 import { type ValueChange, valueDifference } from "./value-difference.ts";
 
 const COLOURS = { "+": "green", "-": "red", "@": "cyan" } as const;
 /** Sets the lines of a value apart from those that name keys and revisions. */
 const INDENT = "    ";
+
+/** Whether a person reads the values, and has not asked for them in another form. */
+export function showsDifferences(call: Call): boolean {
+  return isInteractive(call) && !call.values.bool("hex");
+}
 
 /** A change as lines for a terminal, for a command with `viewFlags`. */
 export function differenceText(

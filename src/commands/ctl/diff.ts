@@ -7,6 +7,7 @@ import { ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { decodeFlag, snapshotFlag } from "../../cli/flags/key-flags.ts";
 import { identityFlag, timelineFlags } from "../../cli/flags/recovery-flags.ts";
+import { viewFlags } from "../../cli/flags/view-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { type KeyRange, prefixRange } from "../../cli/key-range.ts";
 import { type KeySource, pairsByKey } from "../../cli/keys/key-source.ts";
@@ -15,6 +16,7 @@ import { Records } from "../../cli/keys/records.ts";
 import { type SpelledValue, valueSpelling } from "../../cli/keys/value-spelling.ts";
 import { inColour } from "../../cli/terminal/colour.ts";
 import { isInteractive } from "../../cli/terminal/interactive.ts";
+import { differenceText, showsDifferences } from "../../cli/values/difference-text.ts";
 
 export const diff = command({
   words: ["diff"],
@@ -49,8 +51,9 @@ export const diff = command({
     until: textFlag("with --from, the archived revision or time to compare to, or latest"),
     ...timelineFlags,
     identity: identityFlag,
-    values: boolFlag("show old and new values"),
+    values: boolFlag("show old and new values; on a terminal, the changed lines"),
     decode: decodeFlag,
+    ...viewFlags,
   },
   run,
 });
@@ -69,7 +72,7 @@ function colouredMarks(environment: Call["environment"]): typeof MARKS {
 async function run(call: Call): Promise<number> {
   const { values } = call;
   const range = prefixRange(onePrefix(call));
-  const session = await openSession(call);
+  const session = await openSession(call, { ignoresCurrentContext: values.changed("until") });
   const { diffSides } = await import("../../cli/keys/diff-sides.ts");
   const sides = await diffSides(call, session, range);
   const records = await Records.open(call, session.format);
@@ -78,7 +81,9 @@ async function run(call: Call): Promise<number> {
   const showsValues = values.bool("values");
   try {
     await sides.before((before) =>
-      sides.after((after) => tellAll(records, { before, after, range, showsValues, spell, marks })),
+      sides.after((after) =>
+        tellAll(records, { call, before, after, range, showsValues, spell, marks }),
+      ),
     );
   } finally {
     records.flush();
@@ -87,6 +92,7 @@ async function run(call: Call): Promise<number> {
 }
 
 interface Comparison {
+  readonly call: Call;
   readonly before: KeySource;
   readonly after: KeySource;
   readonly range: KeyRange;
@@ -96,7 +102,9 @@ interface Comparison {
 }
 
 async function tellAll(records: Records, comparison: Comparison): Promise<void> {
-  const { before, after, range, showsValues, spell, marks } = comparison;
+  const { call, before, after, range, spell, marks } = comparison;
+  const showsLines = comparison.showsValues && showsDifferences(call);
+  const showsValues = comparison.showsValues && !showsLines;
   const counts = { added: 0, changed: 0, deleted: 0 };
   for await (const { key, one: was, other: is } of pairsByKey(before, after, range)) {
     // Values decide, since a restored cluster has new revisions.
@@ -110,6 +118,7 @@ async function tellAll(records: Records, comparison: Comparison): Promise<void> 
         marks[change],
         key,
         "\n",
+        showsLines ? differenceText(call, { key, before: was?.value, after: is?.value }) : "",
         ...(showsValues && old !== undefined ? ["    was ", { value: old.text }, "\n"] : []),
         ...(showsValues && now !== undefined ? ["    is  ", { value: now.text }, "\n"] : []),
       ],

@@ -8,7 +8,7 @@ import { keyFlags } from "../../cli/flags/key-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { prefixRange } from "../../cli/key-range.ts";
 import { onePrefix } from "../../cli/keys/listing.ts";
-import { wantedKeys, withKeys } from "../../cli/keys/open-keys.ts";
+import { unlessStored, wantedKeys, withKeys } from "../../cli/keys/open-keys.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { leaseHex } from "../../cli/print/lease-hex.ts";
 
@@ -41,7 +41,7 @@ export const dump = command({
 async function run(call: Call): Promise<number> {
   const { values, terminal } = call;
   const range = prefixRange(onePrefix(call));
-  const session = await openSession(call);
+  const session = await openSession(call, unlessStored(call.values));
   if (session.format !== "simple" && session.format !== "json") {
     throw new CommandFailure(
       ExitCode.badFeature,

@@ -2,12 +2,13 @@
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { commandDeadline, openSession, printAnswer, withClient } from "../../cli/connect.ts";
+import { openTimedSession, printAnswer, withClient } from "../../cli/connect.ts";
 import { rangeRequest } from "../../cli/ctl/kv-requests.ts";
 import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { decodeFlag, storedKeyFlags } from "../../cli/flags/key-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
+import { isInteractive } from "../../cli/terminal/interactive.ts";
 import { rangeStream } from "../../client/index.ts";
 
 export const get = command({
@@ -55,12 +56,12 @@ export const get = command({
 async function run(call: Call): Promise<number> {
   const { values, terminal } = call;
   const request = rangeRequest(call);
-  const options = { deadlineMs: commandDeadline(values), repeatable: true };
   const valueOnly = values.bool("print-value-only");
-  const session = await openSession(call, { valueOnly });
   const isStored = Object.keys(storedKeyFlags).some((name) =>
     name === "snapshot" ? values.ownText(name) !== "" : values.changed(name),
   );
+  const session = await openTimedSession(call, { valueOnly, ignoresCurrentContext: isStored });
+  const options = { deadlineMs: session.deadlineMs, repeatable: true };
   const response = isStored
     ? await (await import("../../cli/keys/stored-range.ts")).storedRange(call, session, request)
     : await withClient(session.options, (client) =>
@@ -76,5 +77,7 @@ async function run(call: Call): Promise<number> {
     throw badArguments("print-value-only is only for `--write-out=simple`");
   }
   printAnswer(terminal, session.format, session.printer.get, response);
+  if (isInteractive(call) && !isStored && response.count === 0 && !request.rangeEnd?.length)
+    await (await import("../../cli/keys/prefix-hint.ts")).tellOfPrefix(call, session, request);
   return ExitCode.success;
 }

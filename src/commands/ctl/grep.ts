@@ -10,7 +10,7 @@ import { keyFlags } from "../../cli/flags/key-flags.ts";
 import { viewFlags, viewOf } from "../../cli/flags/view-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { prefixRange } from "../../cli/key-range.ts";
-import { withKeys } from "../../cli/keys/open-keys.ts";
+import { unlessStored, wantedKeys, withKeys } from "../../cli/keys/open-keys.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { FoundOutput } from "../../cli/search/found-output.ts";
 import { compilePatterns, withTimeLimit } from "../../cli/search/pattern.ts";
@@ -34,6 +34,7 @@ export const grep = command({
   examples: [
     "grep nginx:1.26 /registry/deployments/",
     "grep -il password --snapshot backup.db",
+    "grep db.example.org /app/ --from /backups --at 2027-01-31T23:59",
     "grep -n -C2 replicas /registry/deployments/default/web",
   ],
   synopsis: "grep [options] <pattern> [prefix]",
@@ -88,14 +89,14 @@ async function search(call: Call): Promise<boolean> {
     throw badArguments("grep takes a pattern, and optionally a prefix");
   const query = queryOf(values, patterns);
   const range = prefixRange(words[0] ?? "");
-  const session = await openSession(call);
+  const wanted = wantedKeys(values, range);
+  const session = await openSession(call, unlessStored(values));
   const records = await Records.open(call, session.format);
   const output = new FoundOutput(call, records, query.linesBefore + query.linesAfter > 0);
   const limited = withTimeLimit(durationMs(values, "command-timeout"));
   const wantsOthers = values.bool("files-without-match");
   const unread = { secret: 0, encrypted: 0 };
   let isFound = false;
-  const wanted = { range, revision: values.counter("rev"), snapshot: values.text("snapshot") };
   await withKeys(call, session, wanted, async (source) => {
     for await (const kvs of batches(source.pieces(range, !query.searchesValues))) {
       for (const found of limited(() => kvs.map((kv) => searchPair(kv, query)))) {

@@ -9,6 +9,7 @@ import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-
 import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { restoreFlags, selectionFlags } from "../../cli/flags/key-flags.ts";
 import { identityFlag, timelineFlags } from "../../cli/flags/recovery-flags.ts";
+import { viewFlags } from "../../cli/flags/view-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { historyOf } from "../../cli/keys/cluster-history.ts";
 import { warnOfEarlyProgress } from "../../cli/keys/past.ts";
@@ -21,6 +22,7 @@ import {
 } from "../../cli/keys/restore-key.ts";
 import { leaseHex } from "../../cli/print/lease-hex.ts";
 import { isInteractive } from "../../cli/terminal/interactive.ts";
+import { differenceText, showsDifferences } from "../../cli/values/difference-text.ts";
 
 const PREFIX_FLAGS = [
   ...["to", "until", "deleted", "from", "timeline", "history", "identity", "yes"],
@@ -57,6 +59,7 @@ export const undo = command({
   flags: {
     rev: int64Flag("restore the value of this revision instead of the previous one"),
     ...restoreFlags,
+    ...viewFlags,
     prefix: boolFlag("revert changes of all keys with this prefix"),
     to: textFlag(
       "with --prefix, the last good revision or time, such as 4711, 10m or 2027-01-31T23:59",
@@ -121,6 +124,8 @@ async function run(call: Call): Promise<number> {
       if (!values.bool("drop-expired-leases")) throw leaseExpired(before);
       before = { ...before, lease: 0n };
     }
+    if (isDryRun && showsDifferences(call))
+      records.tell([differenceText(call, { key, before: now.kv?.value, after: before?.value })]);
     const outcome = isDryRun ? "done" : await restoreKey(client, key, now.kv, before, options());
     if (outcome === "done") return before;
     throw before !== undefined && outcome === "leaseExpired"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { inContext } from "../../cli/contexts/suggested-commands.ts";
 import type { Client } from "../../client/index.ts";
 import type { ClusterState, Figures, MemberState, Weight } from "../../collector/index.ts";
 import type { Finding } from "../../core/diagnosis/index.ts";
@@ -74,10 +75,17 @@ export class ClusterScreen implements Screen {
   readonly #state: ClusterState;
   readonly #clientOf: ClientOf;
   readonly #power: Power | undefined;
+  readonly #context: string | undefined;
   readonly #cursor = new ListCursor();
   #isOpen = false;
 
-  constructor(state: ClusterState, clientOf: ClientOf = () => undefined, power?: Power) {
+  constructor(
+    state: ClusterState,
+    clientOf: ClientOf = () => undefined,
+    power?: Power,
+    context?: string,
+  ) {
+    this.#context = context;
     this.#state = state;
     this.#power = power;
     this.#clientOf = clientOf;
@@ -98,7 +106,8 @@ export class ClusterScreen implements Screen {
   }
 
   copy(): string | undefined {
-    return this.#advice?.command;
+    const found = this.#advice;
+    return found && inContext(found.command, this.#context);
   }
 
   changeHints(): readonly Hint[] {
@@ -134,7 +143,9 @@ export class ClusterScreen implements Screen {
     const gap = size.rows >= AIRY_ROWS ? [emptyRow] : [];
     if (this.#isOpen && chosen !== undefined) {
       const remedy = this.#advice?.remedy;
-      const next = remedy ? adviceRows(remedy.text, remedy.command, size.columns) : [];
+      const next = remedy
+        ? adviceRows(remedy.text, inContext(remedy.command, this.#context), size.columns)
+        : [];
       const advice = [...this.#adviceRows(size.columns, gap), ...next];
       const details = [...gap, ...memberDetails(chosen, this.#state, nowMs, size.columns)];
       return [...details.slice(0, Math.max(size.rows - advice.length, 1)), ...advice];
@@ -154,7 +165,8 @@ export class ClusterScreen implements Screen {
   #adviceRows(columns: number, gap: readonly Row[]): Row[] {
     const found = this.#advice;
     if (found === undefined) return [];
-    const { member, advice, command } = found;
+    const { member, advice } = found;
+    const command = inContext(found.command, this.#context);
     const isOwn = !member || member.id === this.#state.members[this.#cursor.at]?.id.toString(16);
     return [...gap, ...adviceRows(isOwn ? advice : `${member.name}: ${advice}`, command, columns)];
   }

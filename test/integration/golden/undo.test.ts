@@ -38,7 +38,9 @@ test("on a terminal, undo says what it did to which key", async () => {
   const run = async (line: string): Promise<string> =>
     (await runForPerson(["--endpoints", server.clientUrls[0] ?? "", ...line.split(" ")])).stdout;
   await run("put a 1");
-  expect(await run("undo a --dry-run")).toBe("Would delete a, which its last change created\n");
+  expect(await run("undo a --dry-run")).toBe(
+    "    - 1\nWould delete a, which its last change created\n",
+  );
   await run("del a");
   expect(await run("undo a")).toBe("Restored a to revision 2\n");
 });
