@@ -31,7 +31,7 @@ export async function diagnose(options: ClientOptions, waitMs: number): Promise<
     if (login !== undefined && error.details === rpcErrors.userEmpty.message) {
       return certain(await loginAdvice(options, waitMs));
     }
-    const final = (await endpointProblems(options)).find((problem) => problem?.isFinal);
+    const final = (await endpointProblems(options, waitMs)).find((problem) => problem?.isFinal);
     const advice = final?.advice ?? adviceFor(error.details);
     if (advice !== undefined) return certain(advice);
     return { advice: silence(options.endpoints), isCertain: false };

@@ -9,10 +9,8 @@ import {
   parseEndpoint,
   RpcError,
 } from "../../client/index.ts";
+import { adviceFor } from "./advice.ts";
 import { failureAdvice } from "./failure-text.ts";
-
-/** Time limit of each request that looks for the cause. */
-const PROBE_MS = 500;
 
 /** Why a client cannot use an endpoint. */
 export interface EndpointProblem {
@@ -24,8 +22,9 @@ export interface EndpointProblem {
 const FINAL =
   /x509: |remote error: tls: (?!internal)|not look like a TLS|dial tcp: (?:address|missing address|lookup)/;
 /** What a server of another protocol does, and also a proxy whose server has not started yet. */
-const CLOSED = /server preface: (?!remote error)|handshake failed: EOF/;
+const CLOSED = /server preface: |handshake failed: /;
 const NO_CERTIFICATE = /remote error: tls: (?:certificate required|bad certificate)/;
+const NOT_TLS = "does not look like a TLS handshake";
 const REJECTED =
   "the server does not accept the client certificate: use one that is valid, and from a CA that it trusts";
 
@@ -33,23 +32,30 @@ const REJECTED =
 export async function endpointProblem(
   options: ClientOptions,
   error: RpcError,
+  waitMs: number,
 ): Promise<EndpointProblem> {
   const { details } = error;
   if (options.tls?.certificate !== undefined && NO_CERTIFICATE.test(details))
     return { advice: REJECTED, isFinal: true };
-  const found = CLOSED.test(details) ? await portAdvice(options, error) : undefined;
-  if (found !== undefined) return { advice: found, isFinal: true };
-  return { advice: failureAdvice(error), isFinal: FINAL.test(details) };
+  if (FINAL.test(details)) return { advice: failureAdvice(error), isFinal: true };
+  const found = CLOSED.test(details) ? await portAdvice(options, error, waitMs) : undefined;
+  return { advice: found ?? failureAdvice(error), isFinal: found !== undefined };
 }
 
-async function portAdvice(options: ClientOptions, error: RpcError): Promise<string | undefined> {
+async function portAdvice(
+  options: ClientOptions,
+  error: RpcError,
+  waitMs: number,
+): Promise<string | undefined> {
   const [endpoint = ""] = options.endpoints;
   const { address, security, target } = parseEndpoint(endpoint);
   if (target.startsWith("unix:")) return undefined;
   const page = (url: string, path: string) =>
-    httpGet(url, path, { tls: options.tls, timeoutMs: PROBE_MS }).catch(() => undefined);
-  if (error.details.includes("handshake failed"))
-    return (await page(`http://${address}`, "/version")) && failureAdvice(error);
+    httpGet(url, path, { tls: options.tls, timeoutMs: waitMs }).catch(() => undefined);
+  if (error.details.includes("handshake failed")) {
+    const plain = await page(`http://${address}`, "/version");
+    return plain === undefined || plain.status === 400 ? undefined : adviceFor(NOT_TLS);
+  }
   const [version, members] = await Promise.all([
     page(endpoint, "/version"),
     page(endpoint, "/members"),
@@ -64,10 +70,10 @@ async function portAdvice(options: ClientOptions, error: RpcError): Promise<stri
   if (security === "required" || (security === "optional" && options.tls !== undefined)) {
     // etcdx closes the connection after a certificate that it rejects, but says that it needs one.
     const { certificate, key: _, ...tls } = options.tls ?? {};
-    const without = certificate && (await firstError({ endpoints: [endpoint], tls }));
+    const without = certificate && (await firstError({ endpoints: [endpoint], tls }, waitMs));
     return without && NO_CERTIFICATE.test(without.details) ? REJECTED : undefined;
   }
-  const secured = await firstError({ endpoints: [`https://${address}`] });
+  const secured = await firstError({ endpoints: [`https://${address}`] }, waitMs);
   const hasTls = secured === undefined || /x509: |remote error: tls/.test(secured.details);
   return hasTls
     ? "the server requires TLS: use an https:// endpoint, and set --cacert to the server's CA"
@@ -75,10 +81,10 @@ async function portAdvice(options: ClientOptions, error: RpcError): Promise<stri
 }
 
 /** The error of one attempt at a request that every member answers. */
-async function firstError(options: ClientOptions): Promise<RpcError | undefined> {
+async function firstError(options: ClientOptions, waitMs: number): Promise<RpcError | undefined> {
   const client = new Client(options);
   try {
-    const limits = { deadlineMs: Date.now() + PROBE_MS, failsFast: true };
+    const limits = { deadlineMs: Date.now() + waitMs, failsFast: true };
     await client.call(MaintenanceService.status, {}, limits);
     return undefined;
   } catch (error) {
@@ -90,13 +96,16 @@ async function firstError(options: ClientOptions): Promise<RpcError | undefined>
 }
 
 /** The problem of each endpoint, without a login; undefined for one that answers. */
-export function endpointProblems(options: ClientOptions): Promise<(EndpointProblem | undefined)[]> {
+export function endpointProblems(
+  options: ClientOptions,
+  waitMs: number,
+): Promise<(EndpointProblem | undefined)[]> {
   const { login: _, onWait: __, ...others } = options;
   return Promise.all(
     options.endpoints.map(async (endpoint) => {
       const own = { ...others, endpoints: [endpoint] };
-      const error = await firstError(own);
-      return error && endpointProblem(own, error);
+      const error = await firstError(own, waitMs);
+      return error && endpointProblem(own, error, waitMs);
     }),
   );
 }

@@ -11,6 +11,8 @@ import type { Terminal } from "./terminal.ts";
 const SPINNER_MS = 500;
 /** Time limit for the diagnosis after that. */
 const DIAGNOSIS_MS = 500;
+/** Time limit for each request that looks for a reason to give up. Nothing waits for it. */
+const PROBE_MS = 10_000;
 /** Without a clear answer the time doubles, at most this often. */
 const ROUNDS_MAX = 4;
 
@@ -46,7 +48,7 @@ export class Waiting {
   };
 
   async #endHopelessCalls(): Promise<void> {
-    const problems = await endpointProblems(this.#options);
+    const problems = await endpointProblems(this.#options, PROBE_MS);
     if (!problems.every((problem) => problem?.isFinal)) return;
     const advice = [...new Set(problems.map((problem) => problem?.advice))].join("; ");
     for (const giveUp of this.#late) giveUp(new HopelessError(advice));

@@ -39,5 +39,9 @@ export const history = command({
     ...selectionFlags,
     ...archiveFlags,
   },
-  run: async (call: Call) => (await import("../../cli/keys/list-history.ts")).listHistory(call),
+  run,
 });
+
+async function run(call: Call): Promise<number> {
+  return (await import("../../cli/keys/list-history.ts")).listHistory(call);
+}

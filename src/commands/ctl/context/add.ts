@@ -6,7 +6,7 @@ import { MaintenanceService } from "../../../api/gen/etcdserverpb.ts";
 import { formatGoDuration } from "../../../base/go-duration.ts";
 import { escapeForTerminal } from "../../../base/terminal-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { commandDeadline, openSession } from "../../../cli/connect.ts";
+import { commandDeadline, durationMs, openSession } from "../../../cli/connect.ts";
 import { CONNECTION_FLAGS, withoutConnection } from "../../../cli/contexts/connection-source.ts";
 import { oneName, shownContext } from "../../../cli/contexts/context-call.ts";
 import { ContextStore } from "../../../cli/contexts/context-store.ts";
@@ -119,7 +119,9 @@ async function checkConnection(call: Call, options: ClientOptions): Promise<void
       return [];
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
-      return [`${escapeForTerminal(endpoint)}: ${(await endpointProblem(own, error)).advice}`];
+      return [
+        `${escapeForTerminal(endpoint)}: ${(await endpointProblem(own, error, durationMs(call.values, "command-timeout"))).advice}`,
+      ];
     } finally {
       client.close();
     }
