@@ -10,9 +10,10 @@ import { parse } from "yaml";
 import { ownProgram } from "../../src/cli/own-program.ts";
 import { runProgram } from "../../src/cli/program.ts";
 import { ctlProgram } from "../../src/commands/ctl/index.ts";
+import { runInit } from "../../src/commands/init/run.ts";
 import { Etcd } from "../../src/library/client.ts";
 import { PersonsTerminal } from "../integration/golden/persons-terminal.ts";
-import { MemoryTerminal } from "../integration/golden/run-ctl.ts";
+import { MemoryTerminal, runOther } from "../integration/golden/run-ctl.ts";
 import { storedObject } from "../integration/top/kubernetes-object.ts";
 import { freePort } from "../support/harness/free-port.ts";
 import { genuineCommand } from "../support/harness/server-command.ts";
@@ -110,6 +111,18 @@ test("two clusters are saved, used and removed", async () => {
   expect(JSON.parse((await ctl("doctor -w json")).out).status).not.toBe("unknown");
   expect((await ctl("context remove prod")).out).toContain("no context is current now");
   expect((await ctl("context list")).out).toBe(`  open  ${open.endpoint}\n`);
+});
+
+test("backup takes a context, and init prints the command that adds one", async () => {
+  const etcdx = [process.execPath, join(import.meta.dirname, "../../bin/etcdx")];
+  const words = ["backup", "--dry-run", "--data-dir", tempDir(), "--context", "open"];
+  const own = { ...environment, ETCDX_CACHE_DIR: tempDir(), ETCDCTL_ENDPOINTS: guarded.endpoint };
+  expect(await runOther(etcdx, words, { environment: own })).toMatchObject({ code: 0 });
+  const [terminal, folder] = [new PersonsTerminal(), join(tempDir(), "cluster")];
+  await runInit([`n1=localhost:${await freePort()}`, "--dir", folder], terminal);
+  const add = /etcdx ctl (context add NAME .*)/.exec(terminal.stdout)?.[1];
+  await ctl(`${add} --check=false`);
+  expect((await ctl("context show NAME")).out).toContain(join(folder, "admin/client.key"));
 });
 
 test("a connection that does not work is not saved", async () => {

@@ -143,7 +143,7 @@ test.each([
   expect([...platformSettings(platform, home).values()]).toEqual(["https://[::1]:2479", ...files]);
 });
 
-test("suggested commands name the context, unless they have endpoints", () => {
+test("suggested commands name the context", () => {
   const advice = "etcdx ctl alarm disarm\netcdx ctl defrag --endpoints=a:1\n";
-  expect(inContext(advice, "prod")).toBe(advice.replace("ctl", "ctl --context=prod"));
+  expect(inContext(advice, "prod")).toBe(advice.replaceAll("ctl", "ctl --context=prod"));
 });

@@ -10,6 +10,8 @@ import {
 } from "../../../test/integration/top/sample-cluster.ts";
 import type { ClusterState } from "../../collector/index.ts";
 import { parseMetrics } from "../../collector/metrics.ts";
+import { plain } from "../row.ts";
+import { Top } from "../top.ts";
 import { adviceFor } from "./member-advice.ts";
 
 function adviceAfter(change: (state: ClusterState) => void): string | undefined {
@@ -64,4 +66,18 @@ test("a clock that differs from the others' is set", () => {
   expect(advice).toContain(
     "Its clock is 9 s ahead of the others': turn on NTP. On its machine: timedatectl",
   );
+});
+
+test("the list has the advice for another member, whole URLs, and the context in each question", () => {
+  const state = wellCluster();
+  state.failed(idOf(3), "connection refused", START_MS + 120_000);
+  state.settle(START_MS + 130_000);
+  for (const member of state.members)
+    member.urls = ["https://etcd-0.etcd.kube-system.svc.cluster.local:2379"];
+  const top = new Top({ state, round: async () => {}, context: "prod", allowsChanges: true });
+  top.press("d");
+  const text = top.rows({ columns: 120, rows: 40 }).map(plain).join("\n");
+  expect(text).toMatch(/^ DEGRADED {2}\[prod\] .*n3: It is down.*etcdx ctl --context=prod /s);
+  expect(text).toMatch(/https:\/\/etcd-0\S+…:2379/);
+  expect(text).toContain("[prod] Defragment n1?");
 });

@@ -14,6 +14,7 @@ const outside = [
   "NOTICE",
   "README.md",
   "SECURITY.md",
+  "bin/code-cache.js",
   "bin/compile-cache.js",
   "bin/etcd",
   "bin/etcdctl",
