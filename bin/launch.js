@@ -24,7 +24,9 @@ function loadMain(name, words, cache) {
   const word = probeWords.find((each) => words.includes(each));
   if (word !== undefined && fs.existsSync(probe)) {
     // A run that only prints help has compiled little that the command needs.
-    const isCached = cache !== undefined && !words.includes("--help") && !words.includes("-h");
+    const isHelp = words.includes("--help") || words.includes("-h");
+    // Node applies source maps only to the files that it loads itself.
+    const isCached = cache !== undefined && !isHelp && !process.sourceMapsEnabled;
     const { program, keep } = isCached
       ? require("./code-cache.js").requireCached(probe, path.join(cache, `${word}.code`))
       : { program: require(probe) };

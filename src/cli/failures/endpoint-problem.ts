@@ -39,7 +39,9 @@ export async function endpointProblem(
     return { advice: REJECTED, isFinal: true };
   if (FINAL.test(details)) return { advice: failureAdvice(error), isFinal: true };
   const found = CLOSED.test(details) ? await portAdvice(options, error, waitMs) : undefined;
-  return { advice: found ?? failureAdvice(error), isFinal: found !== undefined };
+  // The server behind a proxy may have started between the error and the look at its port.
+  const isFinal = found !== undefined && (await firstError(options, waitMs)) !== undefined;
+  return { advice: isFinal ? found : failureAdvice(error), isFinal };
 }
 
 async function portAdvice(
@@ -82,7 +84,8 @@ async function portAdvice(
 
 /** The error of one attempt at a request that every member answers. */
 async function firstError(options: ClientOptions, waitMs: number): Promise<RpcError | undefined> {
-  const client = new Client(options);
+  const { login: _, ...anonymous } = options;
+  const client = new Client(anonymous);
   try {
     const limits = { deadlineMs: Date.now() + waitMs, failsFast: true };
     await client.call(MaintenanceService.status, {}, limits);
@@ -100,7 +103,7 @@ export function endpointProblems(
   options: ClientOptions,
   waitMs: number,
 ): Promise<(EndpointProblem | undefined)[]> {
-  const { login: _, onWait: __, ...others } = options;
+  const { onWait: _, ...others } = options;
   return Promise.all(
     options.endpoints.map(async (endpoint) => {
       const own = { ...others, endpoints: [endpoint] };
