@@ -62,6 +62,7 @@ export async function collectFacts(
       readClusterLoad(poll.members()),
       isSampled && poll.round({ isPatient: true }),
     ]);
+    if (isSampled && hidesDifference(state)) await poll.round({ isPatient: true });
     const facts = state.facts(Date.now());
     const readsOf = new Map(reads);
     const members = facts.members.map((member) => ({ ...member, reads: readsOf.get(member.id) }));
@@ -71,6 +72,16 @@ export async function collectFacts(
   } finally {
     poll.close();
   }
+}
+
+/**
+ * Revisions are compared only if no entry was applied between the last two polls. This command's own
+ * logins are entries too, so a cluster with passwords needs another poll.
+ */
+function hidesDifference({ members }: ClusterState): boolean {
+  const up = members.filter(({ hasAnswered }) => hasAnswered);
+  const revisions = new Set(up.map(({ status }) => status?.header?.revision));
+  return up.some(isObserver) && revisions.size > 1 && up.some(({ isIdle }) => !isIdle);
 }
 
 /** Asks a voter that has served its reads, so that a cluster without a quorum causes no further wait. */

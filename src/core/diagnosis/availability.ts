@@ -191,7 +191,7 @@ export const quorum: Rule = (facts) => {
       advice: `No quorum: start ${namesOf(missing)}. Only if their data is lost, see etcdx util recover. To confirm the outage:`,
       command: "etcdx ctl endpoint health",
       remedy: {
-        text: "Only if their data is lost, recover from a member that is left. That can lose writes:",
+        text: "Only if their data is lost, recover from a member that is left, or restore the archive of an observer or of etcdx backup, as the manual describes. Both can lose writes:",
         command: "etcdx util recover --help",
       },
       page: "disaster-recovery.md#recover-from-quorum-loss",
