@@ -12,6 +12,7 @@ import { distantSeconds, listDistant, runDistant } from "./distant.ts";
 import { compareFaults, listFaults } from "./faults/main.ts";
 import { comparePairs, listPairs } from "./faults/pairs/main.ts";
 import { headline } from "./headline.ts";
+import { historySeconds, listHistory, runHistory } from "./history.ts";
 import { largeSeconds, listLarge, runLarge } from "./large/main.ts";
 import { listObserver, observerSeconds, runObserver } from "./observer.ts";
 import { type Options, readOptions, USAGE } from "./options.ts";
@@ -48,6 +49,7 @@ const PARTS: Record<Options["parts"][number], Part> = {
   distant: { list: listDistant, run: runDistant, seconds: distantSeconds },
   observer: { list: listObserver, run: runObserver, seconds: (_, it) => observerSeconds(it) },
   backup: { list: listBackup, run: runBackup, seconds: (_, it) => backupSeconds(it) },
+  history: { list: listHistory, run: runHistory, seconds: historySeconds },
   builds: { list: listBuilds, run: runBuilds, seconds: (_, it) => buildsSeconds(it) },
   large: { list: listLarge, run: runLarge, seconds: (_, it) => largeSeconds(it) },
   faults: { list: listFaults, run: compareFaults },

@@ -18,6 +18,7 @@ Without PART, the first three run.
   distant        one caller and the steady load, with a round trip of 1, 10 and 50 ms between members
   observer       what an observer costs a cluster of etcd, beside a learner of etcd
   backup         what etcdx backup costs a cluster of etcd
+  history        what the commands that read history cost etcd, and how fast they read an archive
   builds         a little of the first two, against itself and the builds of --against
   large          the whole life of a large store, from its load to its restore
   faults         what clients see under one fault at a time; needs root
@@ -60,6 +61,7 @@ const PARTS = [
   "distant",
   "observer",
   "backup",
+  "history",
   "builds",
   "large",
   "faults",
