@@ -27,7 +27,7 @@ export async function memberSnapshot(
 ): Promise<DiskFile | string> {
   const [disk, directory] = [new NodeDisk(), tmpdir()];
   let file: DiskFile | undefined;
-  let [size, lastPieceMs, pauseMs] = [0, Date.now(), 0];
+  let [size, lastPieceMs, pauseMs, deadlineMs] = [0, Date.now(), 0, Infinity];
   try {
     const asking = { deadlineMs: Date.now() + patienceMs, repeatable: true, isOptional: true };
     const { dbSize } = await client.call(MaintenanceService.status, {}, asking);
@@ -39,7 +39,7 @@ export async function memberSnapshot(
       file.close();
       return `${directory} has less than ${siBytes(FREE_SPACE_FACTOR * dbSize)} free; set TMPDIR`;
     }
-    const deadlineMs = Date.now() + Math.max(snapshotTimeoutMs(dbSize), patienceMs);
+    deadlineMs = Date.now() + Math.max(snapshotTimeoutMs(dbSize), patienceMs);
     await snapshotStream(
       client,
       { deadlineMs },
@@ -60,7 +60,7 @@ export async function memberSnapshot(
     if (!(error instanceof RpcError)) throw error;
     if (error.code === GrpcCode.unimplemented) return "the endpoint serves none";
     if (/permission denied/.test(error.details)) return "it needs the root role";
-    if (error.code !== GrpcCode.deadlineExceeded || size === 0) throw error;
+    if (Date.now() < deadlineMs) throw error;
     const isSteady = Math.max(pauseMs, Date.now() - lastPieceMs) < patienceMs;
     if (isSteady) return "the connection is too slow; raise --command-timeout";
     const text = `a snapshot timed out after ${siBytes(size)}, because this command or the member was paused; try again`;

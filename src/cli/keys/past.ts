@@ -81,14 +81,11 @@ async function* watchOnce(
     if (current < (createRequest.startRevision ?? 0)) return;
   }
   const stop = new AbortController();
-  const session = new WatchSession(client, {
-    ...options,
-    signal: stop.signal,
-    deadlineMs: Date.now() + Math.max(WATCH_DEADLINE_MS, patienceMs),
-  });
+  const endMs = Date.now() + Math.max(WATCH_DEADLINE_MS, patienceMs);
+  const session = new WatchSession(client, { ...options, signal: stop.signal, deadlineMs: endMs });
   let isLate = false;
   const timer = setInterval(() => {
-    isLate = Date.now() >= deadlineMs;
+    isLate = Date.now() >= Math.min(deadlineMs, endMs);
     if (isLate) stop.abort();
     else void session.requestProgress();
   }, PROGRESS_MS);
@@ -111,7 +108,8 @@ async function* watchOnce(
     if (error instanceof WatchRefusedError) {
       throw new CommandFailure(ExitCode.error, statusDetails(error.message), { cause: error });
     }
-    if (!isLate) throw error;
+    // At its deadline, a member cancels the stream.
+    if (!isLate && Date.now() < endMs) throw error;
     throw new RpcError(GrpcCode.deadlineExceeded, "context deadline exceeded", { cause: error });
   } finally {
     clearInterval(timer);

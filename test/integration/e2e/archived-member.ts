@@ -49,3 +49,10 @@ export async function restored(...words: readonly string[]) {
   expect(code, stderr).toBe(0);
   return connected(`--data-dir=${dataDir}`);
 }
+
+/** A time after all writes so far, and before all later ones. A member's own times have a `stepMs` of 1,000. */
+export async function timeBetweenWrites(stepMs = 1): Promise<string> {
+  const time = new Date(Math.ceil((Date.now() + 1) / stepMs) * stepMs);
+  await vi.waitFor(() => expect(Date.now()).toBeGreaterThan(+time + 1), PATIENCE);
+  return time.toISOString();
+}

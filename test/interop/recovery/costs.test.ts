@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What our commands make etcd send. Each 1,000 events of a late watch cost a pass that blocks its writes.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readdirSync } from "node:fs";
+import { expect, onTestFinished, test } from "vitest";
+import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
+import { prefixRange } from "../../../src/cli/key-range.ts";
+import { RevisionTimes } from "../../../src/cli/keys/revision-times.ts";
+import { Client, WATCH_BACKLOG_MAX } from "../../../src/client/index.ts";
+import { recentVersions } from "../../../src/top/keys/recent-versions.ts";
+import { churn } from "../../support/harness/churn.ts";
+import { TestCluster } from "../../support/harness/cluster.ts";
+import { readMetric } from "../../support/harness/metrics.ts";
+import { etcdxCommand, type ServerCommand } from "../../support/harness/server-command.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import { runEtcdx } from "../etcdx-process.ts";
+import { ETCD, ObservedCluster, POLL, RELEASES } from "../observer/observed-cluster.ts";
+
+const KEYS = 20;
+const PUTS = WATCH_BACKLOG_MAX + 1000;
+const LONG = { timeout: 600_000 };
+const FAST = { args: ["--unsafe-no-fsync", "--bcrypt-cost=4"] };
+
+/** A member with an old key, a key that was deleted at `deletedAt`, and then a long history. */
+async function longHistory(etcd: ServerCommand, isObserved = false) {
+  const observed = await ObservedCluster.create([etcd], FAST);
+  if (isObserved) await observed.start();
+  const [endpoint = ""] = observed.cluster.endpoints;
+  const sent = () => readMetric(endpoint, "etcd_debugging_mvcc_events_total");
+  const run = async (line: string) => {
+    const before = await sent();
+    const words = [...line.split(" "), `--endpoints=${endpoint}`, "--command-timeout=60s"];
+    return { ...(await runEtcdx(words)), events: (await sent()) - before };
+  };
+  const old = await observed.put("/app/old", "first");
+  const deletedAt = (await observed.put("/app/gone", "kept")) + 1;
+  await run("ctl del /app/gone");
+  await observed.put("/app/old", "second");
+  await churn(endpoint, { prefix: "/app/status/", puts: PUTS, keys: KEYS, valueBytes: 10 });
+  return { observed, endpoint, sent, run, old, deletedAt };
+}
+
+function start(...words: readonly string[]) {
+  const [node = "", program = ""] = etcdxCommand().words;
+  const temporary = tempDir();
+  const child = spawn(node, [program, ...words], { env: { ...process.env, TMPDIR: temporary } });
+  const output = { stderr: "" };
+  child.stdout.resume();
+  child.stderr.on("data", (text) => {
+    output.stderr += text;
+  });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  return { child, output, temporary, closed: once(child, "close") };
+}
+
+test.each([RELEASES[0] ?? ETCD, ETCD])(
+  "no command watches a long history of $name",
+  LONG,
+  async (etcd) => {
+    const { observed, endpoint, sent, run, old, deletedAt } = await longHistory(etcd, true);
+    await observed.restorable();
+    const undo = `ctl undo --prefix /app/ --to ${deletedAt - 1} --dry-run`;
+    const status =
+      (PUTS - KEYS) * 10 + (PUTS - KEYS) * "/app/status/".length + (PUTS / KEYS - 1) * 30;
+    const expected: Record<string, string> = {
+      [undo]: "restore /app/gone\n",
+      [`${undo} --until latest`]: `2 to restore, ${KEYS} to delete`,
+      [`${undo} --deleted`]: `restore /app/gone (deleted at revision ${deletedAt})\n`,
+      [`${undo} --deleted --from ${observed.backups}`]: `(deleted at revision ${deletedAt})\n`,
+      "ctl undo /app/gone --dry-run": `as of revision ${deletedAt - 1}`,
+      "ctl history /app/gone": `version 1\nkept\nrevision ${deletedAt}, deleted\n`,
+      [`ctl history /app/old --since ${old}`]: `first\nrevision ${deletedAt + 1}, version 2\nsecond\n`,
+      "ctl history /app/status/0": `version ${PUTS / KEYS}\n`,
+      "ctl history --prefix /app/": `${deletedAt}  deleted  /app/gone\n`,
+      [`ctl diff /app/ --from-rev ${deletedAt - 1}`]: `${KEYS} added, 1 changed, 1 deleted`,
+      "ctl du /app/": `\t${KEYS}\t/app/status/\n`,
+      "ctl du /app/ --history": `\t${KEYS}\t${status}\t/app/status/\n`,
+      "ctl dump /app/": '"value":"second"',
+      "doctor --scan": "/app/status/",
+    };
+    for (const [line, text] of Object.entries(expected)) {
+      const { stdout, stderr, events } = await run(line);
+      expect.soft(stdout, `${line}: ${stderr}`).toContain(text);
+      expect.soft([events, stderr.includes("starts a watch")], line).toEqual([0, false]);
+    }
+
+    const recent = await run(`ctl history --prefix /app/ --since ${deletedAt + 1 + PUTS - 500}`);
+    expect([recent.events, recent.stdout.match(/changed/g)?.length]).toEqual([500, 500]);
+    const atObserver = await runEtcdx(["doctor", "--scan", `--endpoints=${observed.endpoint}`]);
+    expect(atObserver.stdout).toContain("/app/status/");
+
+    await observed.stop();
+    await runEtcdx(observed.words("--leave"));
+    const before = await sent();
+    expect(
+      (await runEtcdx(observed.words("--dry-run").with(4, `--data-dir=${tempDir()}`))).status,
+    ).toBe(0);
+    expect(await sent()).toBe(before);
+
+    const client = new Client({ endpoints: [endpoint] });
+    onTestFinished(() => client.close());
+    const inTop = (key: string, rangeEnd = new Uint8Array()) =>
+      recentVersions({
+        client,
+        times: new RevisionTimes([client]),
+        range: { key: Buffer.from(key), rangeEnd },
+      });
+    const ofKey = await inTop("/app/old");
+    expect(ofKey.versions.map(({ revision }) => revision)).toEqual([deletedAt + 1, old]);
+    const ofFolder = await inTop("/app/g", Buffer.from("/app/h"));
+    expect([ofFolder.versions, ofFolder.unreadBefore > deletedAt]).toEqual([[], true]);
+    expect((await inTop("/app/status/0")).versions).toHaveLength(PUTS / KEYS);
+    expect((await sent()) - before).toBeLessThan(WATCH_BACKLOG_MAX / KEYS);
+  },
+);
+
+test("make-mirror repeats a long backlog without a watch, and then follows", LONG, async () => {
+  const { observed, endpoint, sent, old } = await longHistory(ETCD);
+  const destination = await TestCluster.start([ETCD], tempDir(), FAST);
+  onTestFinished(() => destination.dispose());
+  const flags = ["--prefix=/app/", `--rev=${old}`, `--endpoints=${endpoint}`];
+  start("ctl", "make-mirror", ...flags, ...destination.endpoints);
+  const versions = async (cluster: TestCluster) => {
+    const request = prefixRange("/app/");
+    const { kvs } = await cluster.ask(0, (client) => client.unary(KVService.range, request));
+    return kvs.map(({ key, value, version }) => ({ key, value, version }));
+  };
+  const copied = () => expect.poll(() => versions(destination), { ...POLL, timeout: 300_000 });
+  await copied().toEqual(await versions(observed.cluster));
+  await observed.put("/app/old", "third");
+  await copied().toEqual(await versions(observed.cluster));
+  expect(await sent()).toBe(1);
+});
+
+test(
+  "a user who may not save a snapshot is warned of the watch, and etcdx needs neither",
+  LONG,
+  async () => {
+    for (const server of [ETCD, etcdxCommand()]) {
+      const { run, deletedAt } = await longHistory(server);
+      const users = [
+        "user add root:p",
+        "user add ann:p",
+        "role add app",
+        "user grant-role ann app",
+      ];
+      for (const line of [
+        ...users,
+        "role grant-permission app readwrite /app/ --prefix",
+        "auth enable",
+      ])
+        await run(`ctl ${line}`);
+      const { stdout, stderr } = await run("ctl history /app/gone --user=ann:p");
+      expect(stdout).toContain(`revision ${deletedAt}, deleted\n`);
+      if (server !== ETCD) expect(stderr).toBe("");
+      else
+        expect(stderr).toMatch(/^Warning: this starts a watch \d+ revisions back, .* root role\n$/);
+    }
+  },
+);
+
+test(
+  "a command that is suspended during its snapshot blocks no defragmentation",
+  LONG,
+  async () => {
+    const { endpoint } = await longHistory(ETCD);
+    // More than the windows and the socket buffers hold.
+    await churn(endpoint, { prefix: "/large/", puts: 100, keys: 100, valueBytes: 1_000_000 });
+    const { child, output, temporary, closed } = start(
+      "ctl",
+      "history",
+      "/app/gone",
+      `--endpoints=${endpoint}`,
+    );
+    const snapshots = () =>
+      readMetric(endpoint, "grpc_server_started_total", { grpc_method: "Snapshot" });
+    await expect.poll(snapshots, { ...POLL, interval: 1 }).toBe(1);
+    child.kill("SIGSTOP");
+    expect(readdirSync(temporary)).toEqual([]);
+    const client = new Client({ endpoints: [endpoint] });
+    onTestFinished(() => client.close());
+    await client.call(MaintenanceService.defragment, {}, { deadlineMs: Date.now() + POLL.timeout });
+    child.kill("SIGCONT");
+    expect([(await closed)[0], output.stderr]).toEqual([1, expect.stringContaining("was paused")]);
+  },
+);
