@@ -10,10 +10,13 @@ import { runEtcdx } from "../etcdx-process.ts";
 import { POLL, RELEASES } from "../observer/observed-cluster.ts";
 import { Archiver, LOG_ENTRIES } from "./archiver.ts";
 import { History } from "./history.ts";
+import { undoMistake } from "./mistakes.ts";
+import { readPeriod } from "./periods.ts";
+import { copyDisk, type DiskCopy, LOSSES, Successor } from "./successor.ts";
 import { PRECISION_MS, Targets } from "./targets.ts";
 
 const [FIRST = 1, LAST = FIRST] = (process.env["RECOVERY_SEEDS"] ?? "1-5").split("-").map(Number);
-const TARGETS = Number(process.env["RECOVERY_TARGETS"] ?? 34);
+const TARGETS = Number(process.env["RECOVERY_TARGETS"] ?? 36);
 const ROLES = ["voter", "observer", "client", "client"] as const;
 const ROLE = ROLES.find((role) => role === process.env["RECOVERY_ROLE"]);
 const RUN_MS_MAX = 900_000;
@@ -24,6 +27,7 @@ class Run {
   readonly silences: Date[] = [];
   readonly history: History;
   readonly targets: Targets;
+  disk: DiskCopy | undefined;
   readonly #archiver: Archiver;
   readonly #random: SeededRandom;
 
@@ -37,6 +41,10 @@ class Run {
   burst = (): Promise<void> => this.history.write(10 + this.#random.intBelow(LOG_ENTRIES / 4));
   compaction = (): Promise<void> => this.history.compact(() => this.#archiver.states?.record());
   upgrade = (): Promise<void> => this.#archiver.upgrade();
+
+  copy = async (): Promise<void> => {
+    this.disk = await copyDisk(this.#archiver, this.history);
+  };
 
   silence = async (): Promise<void> => {
     await this.burst();
@@ -105,7 +113,7 @@ test.each(CASES)("seed $seed: $role with $faults", { timeout: RUN_MS_MAX }, asyn
         ? [run.absence]
         : [run.absence, run.snapshot];
   const further = kinds.length === 0 ? [run.latest] : [random.pick(kinds), run.upgrade];
-  const steps = [run.silence, run.trickle, run.compaction, ...kinds, ...further];
+  const steps = [run.silence, run.trickle, run.compaction, run.copy, ...kinds, ...further];
   while (steps.length > 0) await steps.splice(random.intBelow(steps.length), 1)[0]?.();
   await run.compaction();
   const [last, endedMs] = [history.revision, Date.now()];
@@ -113,7 +121,7 @@ test.each(CASES)("seed $seed: $role with $faults", { timeout: RUN_MS_MAX }, asyn
   await stopProbe();
 
   const revisions = Array.from({ length: last - first }, (_, at) => first + at);
-  const [listed, lacking] = [true, false].map((is) =>
+  const [listed = [], lacking = []] = [true, false].map((is) =>
     revisions.filter((each) => targets.isListed(each) === is),
   );
   const reported = async (): Promise<number[]> => {
@@ -128,15 +136,41 @@ test.each(CASES)("seed $seed: $role with $faults", { timeout: RUN_MS_MAX }, asyn
   const randomTarget = (): number | Date =>
     random.chance(50)
       ? new Date(beganMs + random.intBelow(endedMs - beganMs))
-      : random.pick(random.chance(80) ? (listed ?? []) : revisions);
+      : random.pick(random.chance(80) ? listed : revisions);
   const some = (count: number) =>
     Array.from({ length: count }, (_, at) => run.silences[at] ?? randomTarget());
-  const undos = Math.floor(TARGETS / 3);
-  for (const target of some(TARGETS - undos)) await targets.restore(target);
-  for (const target of some(undos))
+  const share = Math.ceil(TARGETS / 12);
+  for (const target of some(Math.max(TARGETS - 8 * share, 1))) await targets.restore(target);
+  for (const target of some(share)) await targets.read(target, random.pick(["get", "ls"]));
+  for (let count = 0; count < share; count++, targets.counts.exact++) {
+    const since = random.pick(listed);
+    const until = random.pick([last, ...listed.filter((each) => each > since)]);
+    const hasFaults = archiver.faults.length > 0;
+    await readPeriod({ backups: archiver.backups, history, since, until, hasFaults }, random);
+  }
+  for (let count = 0; count < share; count++, targets.counts.exact++)
+    await undoMistake(archiver, history, random, run.compaction);
+  for (const target of some(2 * share))
     await targets.undo(target, random.pick(["--deleted", "--until=latest"]));
+
+  await archiver.restorable();
+  const { header } = await archiver.cluster.status(0);
+  for (const at of archiver.cluster.members.keys()) await archiver.cluster.kill(at);
+  const facts = {
+    disk: run.disk ?? expect.unreachable(),
+    last: header?.revision ?? 0,
+    hasGaps: lacking.length > 0,
+  };
+  for (let count = 0; count < share; count++) {
+    const loss = LOSSES[(seed + count) % LOSSES.length] ?? "wipe";
+    const given = { ...facts, archiver, history, targets, random, restorable: random.pick(listed) };
+    const successor = await Successor.start(loss, given);
+    for (const flags of [[], ["--until=latest"], ["--deleted"]])
+      await successor.undo(randomTarget(), flags);
+    await successor.stop();
+  }
   console.log(
-    `seed ${seed}: ${last} revisions, ${lacking?.length} in gaps; ${JSON.stringify(targets.counts)}`,
+    `seed ${seed}: ${last} revisions, ${lacking.length} in gaps; ${JSON.stringify(targets.counts)}`,
   );
   expect(targets.counts.exact).toBeGreaterThan(0);
 });

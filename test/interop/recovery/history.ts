@@ -2,10 +2,11 @@
 
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import type { TestCluster } from "../../support/harness/cluster.ts";
+import type { GrpcClient } from "../../support/harness/grpc-client.ts";
 import type { SeededRandom } from "../../support/harness/seeded-random.ts";
 
 export const PREFIX = "/app/";
-const KEYS = 40;
+export const KEYS = 40;
 const WRITERS = 8;
 
 export type Keys = Record<string, string>;
@@ -80,11 +81,34 @@ export class History {
     return this.#changes.findLast((change) => change[event] <= unixMs)?.revision ?? 0;
   }
 
-  async currentKeys(): Promise<Keys> {
-    const request = { key: Buffer.from(PREFIX), rangeEnd: Buffer.from("/app0") };
-    const { kvs } = await this.#cluster.ask(0, (client) => client.unary(KVService.range, request));
-    return Object.fromEntries(
-      kvs.map(({ key, value }) => [`${Buffer.from(key)}`, `${Buffer.from(value)}`]),
-    );
+  /** The changes after one revision, up to another. */
+  between(after: number, until: number): Change[] {
+    return this.#changes.filter(({ revision }) => after < revision && revision <= until);
   }
+
+  currentKeys(): Promise<Keys> {
+    return this.#cluster.ask(0, keysOf);
+  }
+
+  /** Records the writes of an undo, each of which changes one key. */
+  catchUp(): Promise<void> {
+    return this.#cluster.ask(0, async (client) => {
+      const { header } = await client.unary(KVService.range, { key: Buffer.from(PREFIX) });
+      const times = { sentMs: this.#changes.at(-1)?.sentMs ?? 0, acknowledgedMs: Date.now() };
+      for (let revision = this.revision + 1; revision <= (header?.revision ?? 0); revision++) {
+        const [old, now] = [this.keysAt(revision), await keysOf(client, revision)];
+        const key = Object.keys({ ...old, ...now }).find((each) => old[each] !== now[each]) ?? "";
+        this.#changes.push({ ...times, revision, key, value: now[key] });
+      }
+    });
+  }
+}
+
+/** @param revision 0 for the latest */
+export async function keysOf(client: GrpcClient, revision = 0): Promise<Keys> {
+  const request = { key: Buffer.from(PREFIX), rangeEnd: Buffer.from("/app0"), revision };
+  const { kvs } = await client.unary(KVService.range, request);
+  return Object.fromEntries(
+    kvs.map(({ key, value }) => [`${Buffer.from(key)}`, `${Buffer.from(value)}`]),
+  );
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Restores and undoes to a target, and compares the result with the recorded history.
+// Restores, reads and undoes to a target, and compares the result with the recorded history.
 
 import { join } from "node:path";
 import { expect } from "vitest";
@@ -26,7 +26,7 @@ interface Listed {
   readonly recoverableTo: { readonly revision: number; readonly time: string } | null;
 }
 
-const textOf = (target: Target): string =>
+export const textOf = (target: Target): string =>
   target instanceof Date ? target.toISOString() : `${target}`;
 
 export class Targets {
@@ -82,6 +82,30 @@ export class Targets {
     const { stderr, revision } = await this.replay(target);
     if (revision !== undefined) return this.#judge(target, revision, stderr);
     this.#rejected(target, stderr);
+  }
+
+  /** Reads the keys of a target with `dump`, and then with `get` or `ls`. */
+  async read(target: number | Date, command: "get" | "ls"): Promise<void> {
+    const at = typeof target === "number" ? `--rev=${target}` : `--at=${textOf(target)}`;
+    const words = [PREFIX, `--from=${this.#archiver.backups}`, at];
+    const { status, stdout, stderr } = await runEtcdx(["ctl", "dump", ...words]);
+    if (status !== 0) return this.#rejected(target, stderr);
+    const revision = Number(/dumped at revision (\d+)/.exec(stderr)?.[1]);
+    const pairs = Object.entries(this.#history.keysAt(revision)).sort(([a], [b]) =>
+      a < b ? -1 : 1,
+    );
+    expect
+      .soft(stdout)
+      .toBe(pairs.map(([key, value]) => `${JSON.stringify({ key, value })}\n`).join(""));
+    const other = await runEtcdx([
+      "ctl",
+      command,
+      ...words,
+      ...(command === "get" ? ["--prefix"] : []),
+    ]);
+    const lines = command === "get" ? pairs.flat() : pairs.map(([key]) => key);
+    expect.soft(other.stdout).toBe(lines.map((line) => `${line}\n`).join(""));
+    this.#judge(target, revision, stderr);
   }
 
   async undo(target: number | Date, flag: "--deleted" | "--until=latest"): Promise<void> {
