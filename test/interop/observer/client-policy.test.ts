@@ -10,7 +10,7 @@ import { TestAuthority } from "../../support/harness/certificates.ts";
 import { freeSeries } from "../../support/harness/free-port.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { runEtcdx } from "../etcdx-process.ts";
-import { ETCD, ObservedCluster } from "./observed-cluster.ts";
+import { ETCD, ObservedCluster, POLL } from "./observed-cluster.ts";
 
 const WITHHELD = "this observer serves no keys or snapshots";
 
@@ -45,4 +45,31 @@ test("each start asks whether the voters demand client certificates", async () =
   observed.begin();
   await observed.logged('"level"');
   expect(readSetup(observed.dataDir)?.clientPolicy).toEqual({});
+});
+
+test("beside voters with passwords, the name in a peer's certificate reads no keys", async () => {
+  const authority = await TestAuthority.create("ca", tempDir());
+  const [own, root] = [await authority.issue("member"), await authority.issue("root")];
+  const security = { ...own, caFile: authority.caFile };
+  const args = ["--client-cert-auth=false", "--trusted-ca-file=", "--bcrypt-cost=4"];
+  const observed = await ObservedCluster.create([ETCD], { security, args });
+  observed.peerUrl = observed.peerUrl.replace("http:", "https:");
+  await observed.start(
+    `--peer-cert-file=${own.certFile}`,
+    `--peer-key-file=${own.keyFile}`,
+    `--peer-trusted-ca-file=${security.caFile}`,
+  );
+  const tls = [`--cacert=${security.caFile}`, `--cert=${root.certFile}`, `--key=${root.keyFile}`];
+  const get = [
+    "ctl",
+    `--endpoints=https://${observed.endpoint}`,
+    ...tls,
+    "get",
+    "marked",
+    "--consistency=s",
+  ];
+  expect((await runEtcdx(get)).stdout).toContain("marked");
+  for (const line of ["user add root:p", "auth enable"])
+    await runEtcdx(["ctl", ...line.split(" "), `--endpoints=${observed.cluster.endpoints}`]);
+  await expect.poll(async () => (await runEtcdx(get)).stderr, POLL).toContain(WITHHELD);
 });

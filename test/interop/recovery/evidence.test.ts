@@ -59,3 +59,26 @@ test.each([true, false])("keys of API v2 in a Raft snapshot are named: %s", asyn
   expect(observed.log).toContain("received and saved database snapshot");
   expect(/API v2.*Can you migrate\? No/s.test(await doctor(observed))).toBe(hasKey);
 });
+
+test("doctor's own logins do not hide that an idle observer has another revision", async () => {
+  const observed = await ObservedCluster.create([ETCD_36, ETCD_36, ETCD_36], {
+    args: ["--bcrypt-cost=4"],
+  });
+  const { cluster } = observed;
+  await observed.start();
+  const key = Buffer.from("a");
+  const success = [{ requestPut: { key } }, { requestRange: { key, revision: 99_999 } }];
+  await cluster.lead(0);
+  await expect(
+    cluster.ask(2, (client) => client.unary(KVService.txn, { success })),
+  ).rejects.toThrow();
+  await cluster.kill(2);
+  for (const line of ["user add root:p", "auth enable"])
+    await runEtcdx(["ctl", ...line.split(" "), `--endpoints=${cluster.endpoints[0]}`]);
+  const { stdout } = await runEtcdx([
+    "doctor",
+    `--endpoints=${observed.endpoint}`,
+    "--user=root:p",
+  ]);
+  expect(stdout).toMatch(/observer has revision 2, and n1 has 3.*Can you migrate\? No/s);
+});
