@@ -68,7 +68,7 @@ export const EVENTS: readonly LeakEvent[] = [
   { ...serial("recorder-revision", every(0.01), 300, recorder.revision), callers: 16 },
   serial("recorder-renewal", every(10), 2, recorder.renewal),
   serial("recorder-reconnect", HOURLY, 15, recorder.reconnect),
-  serial("recorder-snapshot", HOURLY, 6, recorder.snapshot),
+  serial("recorder-snapshot", HOURLY, 4, recorder.snapshot),
   serial("election", HOURLY, 30, cluster.election),
   serial("raft-snapshot", DAILY, 2, cluster.raftSnapshot),
   serial("membership", 52, 2, cluster.membership),

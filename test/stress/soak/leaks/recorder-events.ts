@@ -82,7 +82,9 @@ export async function reconnect(stage: Stage): Promise<Repeater> {
 
 /** Includes the thread of the download, and the deletion of old backups and segments. */
 export async function snapshot(stage: Stage): Promise<Repeater> {
-  const { logged, settle } = await startRecorder(stage, "--backup-interval=1s", "--backup-keep=2");
+  const { logged } = await startRecorder(stage, "--backup-interval=5s", "--backup-keep=2");
+  // A sample must end before the next thread starts, so it follows a backup without a further wait.
+  const once = () => logged("made a backup", () => stage.compact());
   // The child process caches the WAL's entry of each backup and segment, up to 50,000 (`OwnLog`).
-  return { once: () => logged("made a backup", () => stage.put()), settle, cachedObjects: 2 };
+  return { once, cachedObjects: 2 };
 }
