@@ -45,5 +45,7 @@ export const TRACKED_REVISIONS_MAX = 100_000;
 /** How long a snapshot waits until the watch has reached its revision. */
 export const PLACE_MS_MAX = 30_000;
 export const CHUNK_BYTES = 256 * 1024;
+/** The young generation of the snapshot's thread. A small one frees the received buffers sooner. */
+export const NURSERY_MIB = 1;
 /** Backups after gaps get growing pauses, until there has been no gap for this long. */
 export const CALM_MS = 600_000;

@@ -103,10 +103,12 @@ function place({ index, term }: EntryId, recipients: readonly string[]): number 
 
 function* slices(source: DiskFile, endsWithHash: boolean): Generator<Uint8Array> {
   const [size, hash] = [source.size(), createSha256()];
+  // Each slice is copied to the main thread before the next one is read. The cipher may keep its input.
+  const buffer = new Uint8Array(CHUNK_BYTES);
   for (let at = 0; at < size; at += CHUNK_BYTES) {
-    const bytes = source.read(at, Math.min(CHUNK_BYTES, size - at));
+    const bytes = buffer.subarray(0, source.readInto(buffer, at));
     if (endsWithHash) hash.update(bytes);
-    yield bytes;
+    yield endsWithHash ? bytes.slice() : bytes;
   }
   if (endsWithHash) yield hash.finish();
 }

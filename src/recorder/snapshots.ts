@@ -10,10 +10,10 @@ import { snapshotTimeoutMs } from "../client/index.ts";
 import { reserveBytes } from "../core/archive/index.ts";
 import { diskSpace } from "../platform/disk-space.ts";
 import { WorkerThread } from "../platform/worker-thread.ts";
-import type { BackupSource } from "../server/backups/index.ts";
+import type { BackupChunk, BackupSource } from "../server/backups/index.ts";
 import type { ChangeLog, EntryId } from "./change-log.ts";
 import { type Source, soon } from "./connect.ts";
-import { PLACE_MS_MAX, SYNC_MS } from "./limits.ts";
+import { NURSERY_MIB, PLACE_MS_MAX, SYNC_MS } from "./limits.ts";
 import type { SnapshotCalls } from "./snapshot-thread.ts";
 
 export interface SnapshotsOptions {
@@ -50,7 +50,10 @@ export class Snapshots {
     this.#requireSpace();
     if (this.#isStopped) throw new Error("the command is stopping");
     const url = threadUrl("snapshot-thread", import.meta.url);
-    const thread = new WorkerThread<SnapshotCalls>(url, { name: "snapshot" });
+    const thread = new WorkerThread<SnapshotCalls>(url, {
+      name: "snapshot",
+      resourceLimits: { maxYoungGenerationSizeMb: NURSERY_MIB },
+    });
     const close = (): void => void thread.stop().catch(() => {});
     this.#thread = thread;
     try {
@@ -67,7 +70,7 @@ export class Snapshots {
         sizeBytes,
         revision,
         snapshot: { metadata },
-        next: () => thread.call("next"),
+        next: chunkReader(thread),
         close,
       };
     } catch (error) {
@@ -105,4 +108,14 @@ export class Snapshots {
     if (position !== undefined) return position;
     throw new Error(`the watch has not delivered revision ${revision}, which the snapshot has`);
   }
+}
+
+/** Frees each chunk when the next one is requested. The garbage collector would let 60 MB of them gather. */
+function chunkReader(thread: WorkerThread<SnapshotCalls>): BackupSource["next"] {
+  let chunk: BackupChunk | undefined;
+  return async () => {
+    if (chunk?.kind === "chunk") (chunk.bytes.buffer as ArrayBuffer).transfer(0);
+    chunk = await thread.call("next");
+    return chunk;
+  };
 }
