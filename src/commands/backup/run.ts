@@ -13,6 +13,7 @@ import type { ClientOptions } from "../../client/index.ts";
 import { WalError } from "../../core/wal/index.ts";
 import { recorderPaths } from "../../member/index.ts";
 import { lockMemberDirectory } from "../../platform/data-directory-lock.ts";
+import { setHeapGrowth } from "../../platform/memory.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { osRandom } from "../../platform/os-random.ts";
 import { catchStopSignals } from "../../platform/signals.ts";
@@ -24,6 +25,8 @@ import { openProgramLog } from "../server/program-log.ts";
 import { checkSpace, planText, readSettings, type Settings, versionWarning } from "./plan.ts";
 
 const CALLER = "backup/run.ts";
+/** Nearly all of the heap is garbage, for which V8 would size it by the machine's memory. */
+const HEAP_GROWTH_PERCENT = 30;
 
 /** Versions and errors come from the cluster. */
 const escaped = (text: string): string => text.replace(/.+/g, (line) => printable(line));
@@ -77,6 +80,7 @@ function acceptor(call: Call, settings: Settings, logger: Logger) {
 }
 
 async function record(call: Call, settings: Settings, clientOptions: () => ClientOptions) {
+  setHeapGrowth(HEAP_GROWTH_PERCENT);
   const { config, dataDir, metricsUrls } = settings;
   const [disk, paths, clock] = [new NodeDisk(), recorderPaths(dataDir), systemClock];
   makeDurableDirectory(disk, paths.member, DIRECTORY_MODE);
