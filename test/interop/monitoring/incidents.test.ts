@@ -81,10 +81,10 @@ async function allFeatures(): Promise<(at: number) => string[]> {
 }
 
 test("each alert has an incident", () => {
-  // test/interop/observer/alerts.test.ts has those of an observer, and a gap.
+  // test/interop/observer/alerts.test.ts has those of an observer and a gap, and ../backup those of `etcdx backup`.
   const names = rules
     .map(({ alert }) => alert)
-    .filter((name) => !/^Etcd(Observer|ArchiveGap)/.test(name));
+    .filter((name) => !/^Etcd(Observer|ArchiveGap|BackupBehind|BackupStopped)/.test(name));
   expect(new Set(incidents.flatMap(({ alerts = [] }) => alerts))).toEqual(new Set(names));
 });
 
