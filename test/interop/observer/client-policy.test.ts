@@ -52,6 +52,12 @@ test("beside voters with passwords, the name in a peer's certificate reads no ke
   const [own, root] = [await authority.issue("member"), await authority.issue("root")];
   const security = { ...own, caFile: authority.caFile };
   const args = ["--client-cert-auth=false", "--trusted-ca-file=", "--bcrypt-cost=4"];
+  // The observer asks this server whether the voters accept clients without a certificate.
+  const files = { cert: readFileSync(own.certFile), key: readFileSync(own.keyFile) };
+  const server = createServer(files, (_, response) => response.end());
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  args.push(`--advertise-client-urls=https://127.0.0.1:${(server.address() as AddressInfo).port}`);
   const observed = await ObservedCluster.create([ETCD], { security, args });
   observed.peerUrl = observed.peerUrl.replace("http:", "https:");
   await observed.start(
