@@ -55,11 +55,14 @@ export class Mirror {
 
   /** Repeats the changes after a revision until a watch is harmless. Returns the revision that it has reached. */
   async #catchUp(after: number): Promise<number> {
-    const { history, prefix } = this.#options;
+    const { history, prefix, source } = this.#options;
     const range = prefixRange(prefix);
     let reached = after;
     for (let round = 0; history !== undefined; round++) {
-      const { current } = await history.read(range.key);
+      // Like a watch, this waits for the source, and needs no quorum.
+      const request = { key: range.key, serializable: true, countOnly: true };
+      const { header } = await source.call(KVService.range, request, { repeatable: true });
+      const current = header?.revision ?? 0;
       if (await history.mayWatch(reached, current)) break;
       const oldest = await history.oldest(range.key);
       // The watch reports a compaction. It can start at the compacted revision, which a snapshot may lack.
@@ -70,11 +73,16 @@ export class Mirror {
         history.announceWatch(current - reached, cause);
         break;
       }
-      for await (const events of history.changes(range, reached)) {
-        await this.#repeat(
-          events.map(({ kv, isDeleted }) => ({ kv, type: isDeleted ? 1 : 0 })),
-        ).catch((error: DestinationFailure) => Promise.reject(error.cause));
-        reached = events.at(-1)?.kv.modRevision ?? reached;
+      try {
+        for await (const events of history.changes(range, reached)) {
+          await this.#repeat(events.map(({ kv, isDeleted }) => ({ kv, type: isDeleted ? 1 : 0 })));
+          reached = events.at(-1)?.kv.modRevision ?? reached;
+        }
+      } catch (error) {
+        if (error instanceof DestinationFailure) throw error.cause;
+        if (!(error instanceof RpcError)) throw error;
+        history.announceWatch(current - reached, `a read has failed: ${error.details}`);
+        break;
       }
       reached = Math.max(reached, current);
     }
