@@ -2,12 +2,15 @@
 //
 // Which part of a backup directory or bucket a reading command means.
 
+import { resolve } from "node:path";
+import { isBucketUrl } from "../../base/bucket-url.ts";
 import { type Catalog, type ChainBase, readCatalog } from "../../offline/archive/catalog.ts";
 import { type ArchiveSource, chooseTimeline } from "../../offline/archive/choose-timeline.ts";
 import { readIdentities } from "../../offline/archive/identities.ts";
 import type { Target } from "../../offline/archive/target.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import type { Call } from "../command.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import type { ArchiveFlags } from "../flags/recovery-flags.ts";
 import { offline, offlineNow } from "../util/database.ts";
 import { withArchive } from "./archive.ts";
@@ -22,14 +25,24 @@ export interface ListedArchive {
 
 export async function listArchive(flags: ArchiveFlags): Promise<ListedArchive> {
   const identities = offlineNow(() => readIdentities(flags.identity));
-  const all = await offline(readCatalog(new NodeDisk(), flags.location));
+  const disk = new NodeDisk();
+  const { location } = flags;
+  if (!isBucketUrl(location) && disk.stat(resolve(location))?.isDirectory !== true)
+    throw noBackups(location, ": it is not a directory");
+  const all = await offline(readCatalog(disk, location));
   return { all, timeline: flags.timeline, identities };
 }
 
 /** @param flag the flag that has the target, for messages */
 export function sourceOf(listed: ListedArchive, target: Target, flag: string): ArchiveSource {
+  if (listed.all.backups.length === 0) throw noBackups(listed.all.location, "");
   const catalog = offlineNow(() => chooseTimeline(listed.all, target, listed.timeline));
   return { catalog, target, identities: listed.identities, flag };
+}
+
+function noBackups(location: string, cause: string): CommandFailure {
+  const text = `${location} has no backups${cause}; set --from to the place that has the backup files, such as DATA_DIR/backups`;
+  return new CommandFailure(ExitCode.error, text);
 }
 
 /** Runs work on the archived keys of a revision or a time. */

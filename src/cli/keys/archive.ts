@@ -104,9 +104,9 @@ export class Archive implements KeySource {
     }
   }
 
-  /** The key of the last put that was replayed. */
-  lastPutKey(): Promise<Uint8Array | undefined> {
-    return offline(this.#cursor("lastPutKey"));
+  /** The pair that the last replayed put has written. It may have been deleted since. */
+  lastPut(): Promise<KeyValue | undefined> {
+    return offline(this.#cursor("lastPut"));
   }
 
   superseded(): never {

@@ -49,10 +49,14 @@ export class ArchivedVersions {
   async *[Symbol.asyncIterator](): AsyncGenerator<KeyVersion> {
     const { range, until, wantsValues } = this.#query;
     const archive = this.#archive;
+    const { catalog } = this.#source;
     const unreadable: string[] = [];
     let last: KeyVersion | undefined;
     for (let start: Target | undefined = this.#start(); start !== undefined; start = this.#next()) {
-      const { warnings } = await archive.open({ ...this.#source, target: start });
+      // An earlier backup would lead to the same obstacle again.
+      const bases = catalog.bases.filter(({ revision }) => revision > archive.revision);
+      const source = { ...this.#source, catalog: { ...catalog, bases }, target: start };
+      const { warnings } = await archive.open(source);
       for (const text of warnings) this.#warn(text);
       this.firstRevision ||= archive.revision;
       if (range.rangeEnd === undefined) {
@@ -68,8 +72,12 @@ export class ArchivedVersions {
       if (archive.obstacle === undefined) break;
       if (archive.obstacle.kind === "broken") unreadable.push(archive.obstacle.reason);
     }
-    if (archive.obstacle === undefined)
-      for (const text of await archive.warningsAt(until, "--until")) this.#warn(text);
+    // If the timeline ends before the period does, another one may have the rest.
+    const remarks =
+      archive.obstacle === undefined
+        ? await archive.warningsAt(until, "--until")
+        : otherTimelines({ ...this.#source, target: { kind: "latest" } });
+    for (const text of remarks) this.#warn(text);
     if (unreadable.length === 0) return;
     const text = `the list is incomplete: ${unreadable.join("; ")}; add the segments of another member, or set --since to a later backup`;
     throw new CommandFailure(ExitCode.error, text);
@@ -78,7 +86,6 @@ export class ArchivedVersions {
   #start(): Target {
     const { since, until } = this.#query;
     const { catalog } = this.#source;
-    for (const text of otherTimelines({ ...this.#source, target: until })) this.#warn(text);
     if (since !== undefined && this.#bases.some((base) => covers(base, since))) return since;
     const first = this.#bases.find((base) => since === undefined || isAfter(base, since));
     if (first === undefined) return { kind: "latest" };

@@ -36,6 +36,11 @@ export async function archivedSides(
         : (work) => withArchivedKeys(call, source, work);
   if (end === undefined) return { before };
   const later = sourceOf(listed, end, hasPair ? "--to-rev" : "--until");
+  const [from, to] = [source, later].map(({ catalog }) => catalog.timeline);
+  if (from && to && from !== to)
+    call.terminal.error(
+      `Warning: this compares timeline ${from} with timeline ${to}; --timeline selects one for both\n`,
+    );
   return { before, after: (work) => withArchivedKeys(call, later, work) };
 }
 

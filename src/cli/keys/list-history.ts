@@ -65,7 +65,7 @@ export async function listHistory(call: Call): Promise<number> {
   const listing = { ...query, call, session, showsTimes, write, warn };
   try {
     records.tell([await (archive ? fromArchive(listing, archive) : fromCluster(listing)), "\n"]);
-    for (const text of selection.warnings()) warn(text);
+    for (const text of selection.warnings({ isOnlyReading: true })) warn(text);
   } finally {
     records.flush();
   }

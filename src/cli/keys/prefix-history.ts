@@ -24,20 +24,25 @@ import { KeyChanges } from "./key-changes.ts";
 import { pairsByKey } from "./key-source.ts";
 import { isReadable, warnOfEarlyProgress } from "./past.ts";
 import { RevisionTimes } from "./revision-times.ts";
-import { type LiveRevisions, type Relation, relationOf } from "./same-history.ts";
-import { type UndoQuery, undoCommand } from "./undo-query.ts";
+import { type LiveRevisions, type Relation, relationAt, relationOf } from "./same-history.ts";
+import { relatedCommand, type UndoQuery, undoCommand } from "./undo-query.ts";
 
 /** Releases that report progress too early serve a watch that is behind every 100 ms. */
 const EARLY_PROGRESS_QUIET_MS = 2000;
 const LATEST = { kind: "latest" } as const;
 const TWO_HISTORIES =
   "the archive and the cluster have different histories, as after a restore or a loss of data";
+const NOT_COMPARED =
+  "this undo uses only the cluster's history, which could not be compared with the archive";
+const NOT_PROVEN = "it is not proven that the cluster has the archive's history";
 
 export interface PrefixHistory {
   readonly targetRevision: number;
   readonly changes: KeyChanges;
   /** Whether every missing key comes back, so that it does not matter when it was deleted. */
   readonly wantsAllKeys: boolean;
+  /** Whether the changes of some revisions are unknown. */
+  readonly hasGap: boolean;
   /** What is uncertain about the target or the changes. */
   readonly warnings: readonly string[];
 }
@@ -65,15 +70,29 @@ export async function prefixHistory(query: UndoQuery): Promise<PrefixHistory> {
   const end = endOfArchive(catalog);
   const extent = end ? `ends at ${pointText(end)}` : "has no backup yet";
   const advice = catalog.segments.some((each) => each.timeline === catalog.timeline)
-    ? `${catalog.location} ${extent}: try again after the next segment (--archive-interval), or with another member's directory`
+    ? `${catalog.location} ${extent}: try again after the next segment (--archive-interval), or with another member's directory; if no segment follows, as after a restore, use that revision`
     : `${catalog.location} ${extent}, and has no segments: try again after the next one if the members have --archive, else load the keys from a backup`;
   // The archive has the more precise times. If neither has the target, the archive explains why.
   const isArchived =
     catalog.bases.some((base) => covers(base, target)) ||
     ((target.kind === "time" || target.revision < oldest) &&
       catalog.bases.some(({ window }) => !isBefore(window, target)));
-  if (isArchived)
-    return withArchive(query.call, (archive) => archivedHistory(undo, archive, source, advice));
+  if (isArchived) {
+    let isOpen = false;
+    try {
+      return await withArchive(query.call, async (archive) => {
+        undo.warnings.push(...(await archive.open(source)).warnings);
+        isOpen = true;
+        return archivedHistory(undo, archive, source, advice);
+      });
+    } catch (error) {
+      const isLive = target.kind === "revision" && target.revision >= oldest;
+      if (isOpen || !isLive || !(error instanceof CommandFailure)) throw error;
+      // Earlier releases did not read the archive while the cluster had the history.
+      undo.warnings.push(`${NOT_COMPARED}: ${error.message}`);
+      return liveHistory(undo, await liveTarget(undo, error.message), advice);
+    }
+  }
   const targetRevision = await liveTarget(undo, advice);
   if (end !== undefined) await checkUnusedArchive(undo, source, targetRevision, end.revision);
   return liveHistory(undo, targetRevision, advice);
@@ -157,7 +176,7 @@ async function checkUnusedArchive(
     return relationOf(archive, end, undo, undo);
   }).catch((error: unknown) => {
     if (!(error instanceof CommandFailure)) throw error;
-    undo.warnings.push(`the archive could not be compared with the cluster: ${error.message}`);
+    undo.warnings.push(`${NOT_COMPARED}: ${error.message}`);
   });
   if (relation?.kind !== "different") return;
   const problem = `${TWO_HISTORIES}: ${relation.evidence}. The archive lacks revision ${revision}`;
@@ -172,18 +191,13 @@ async function archivedHistory(
   source: ArchiveSource,
   advice: string,
 ) {
-  const { until, range, history, oldest, isDeletedOnly, warnings } = undo;
-  const { revision: targetRevision, ...opened } = await archive.open(source).catch((error) => {
-    if (!(error instanceof CommandFailure)) throw error;
-    const isLive = undo.target.kind === "revision" && undo.target.revision >= oldest;
-    throw isLive
-      ? failure(`${error.message}; without --from, an undo uses only the cluster's history`)
-      : error;
-  });
-  warnings.push(...opened.warnings);
+  const { until, range, history, isDeletedOnly, warnings } = undo;
+  const targetRevision = archive.revision;
+  const atTarget = await relationAt(archive, undo, undo);
   const { changes, isUntilOpen } = await archivedChanges(undo, archive);
   const highest = endOfArchive(source.catalog)?.revision ?? 0;
-  const relation = await relationOf(archive, highest, undo, undo);
+  const relation =
+    atTarget?.kind === "different" ? atTarget : await relationOf(archive, highest, undo, undo);
   const separation = separationOf(undo, source, archive.revision, relation, changes);
   if (separation !== undefined) {
     const deleted = undoCommand(undo, { words: `--deleted --prefix --to ${targetRevision}` });
@@ -191,24 +205,33 @@ async function archivedHistory(
       throw failure(
         `not changed: ${separation}. To bring back the keys of revision ${targetRevision} that are missing now, run: ${deleted}`,
       );
+    const diff = relatedCommand(undo, `diff --from-rev ${targetRevision}`, []);
     warnings.push(
-      `${separation}. This undo brings back only missing keys; etcdx ctl diff --from DIR --from-rev ${targetRevision} shows those with other values`,
+      `${separation}. This undo brings back only missing keys. To list those with other values, use: ${diff}`,
     );
     if (changes.untilRevision >= archive.revision) changes.untilRevision = Infinity;
   } else if (isUntilOpen && until !== undefined) {
     const isIdle = archive.revision === undo.current;
+    const { kind, reason } = archive.obstacle ?? {};
     changes.untilRevision = isIdle
       ? undo.current
-      : await liveRevision(undo, until, "--until", advice);
+      : await liveRevision(undo, until, "--until", kind === "end" ? advice : `${reason}`);
   }
   const result = resultOf(undo, targetRevision, changes);
-  if (relation.kind === "same")
+  if (relation.kind === "same") {
+    const isProven =
+      atTarget !== undefined ||
+      relation.sharedRevision >= targetRevision ||
+      archive.revision === undo.current;
+    if (!isProven) warnings.push(`${NOT_PROVEN}: none of its latest writes could be compared`);
     await changes.addAll(history.changes(range, archive.revision, true));
+    return result;
+  }
   // The cluster's history would add keys that did not exist at the target.
-  else if (separation !== undefined || result.wantsAllKeys)
+  if (separation !== undefined || result.wantsAllKeys)
     await withinRateLimits({}, () => addMissingKeys(undo, archive, changes));
   else await addChangesAfterGap(undo, archive, changes);
-  return result;
+  return { ...result, hasGap: true };
 }
 
 /** All changes up to the end of the archive. `isUntilOpen`: it ends before the time of `--until`. */
@@ -264,9 +287,7 @@ async function addChangesAfterGap(undo: Undo, archive: Archive, changes: KeyChan
       `${unknown}; try again after the next segment, or with another member's archive. --deleted without --until needs only the state at --to`,
     );
   await changes.addAll(history.changes(range, oldest, true));
-  warnings.push(
-    `${unknown}; a key that was deleted again in them is restored, and it is not proven that the cluster has the archive's history`,
-  );
+  warnings.push(`${unknown}; a key that was deleted again in them is restored, and ${NOT_PROVEN}`);
 }
 
 function resultOf(undo: Undo, targetRevision: number, changes: KeyChanges): PrefixHistory {
@@ -274,7 +295,7 @@ function resultOf(undo: Undo, targetRevision: number, changes: KeyChanges): Pref
   if (until?.kind === "time" && changes.untilRevision <= targetRevision)
     throw failure(`no write lies between --to, which is revision ${targetRevision}, and --until`);
   const wantsAllKeys = isDeletedOnly && changes.untilRevision === Infinity;
-  return { targetRevision, changes, wantsAllKeys, warnings };
+  return { targetRevision, changes, wantsAllKeys, hasGap: false, warnings };
 }
 
 function failure(text: string): CommandFailure {

@@ -3,8 +3,8 @@
 // Whether a cluster continues an archive. After a restore, a wipe or a rollback of its disks, a cluster can
 // have the same ID, and use the same revisions for other writes. Only the keys can tell.
 //
-// The best proof is that both have the same pairs at the archive's last revision. If the cluster has compacted
-// that revision, its present pairs serve instead: one that was last written by then must be in the archive, unchanged.
+// The best proof is that both have the same pairs at an undo's target and at the archive's last revision, and the same
+// last put. If the cluster has compacted the last revision, its present pairs serve instead: one that was last written by then must be in the archive, unchanged.
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
@@ -22,12 +22,11 @@ import { isReadable } from "./past.ts";
 const SAMPLE_KEYS = 8;
 
 export type Relation =
-  | { readonly kind: "same" }
   | { readonly kind: "different"; readonly evidence: string }
-  /** The cluster has compacted the archive's revision, and none of its present pairs contradicts the archive. */
   | {
-      readonly kind: "compatible";
-      /** The latest archived write that the cluster still has; 0 for none. */
+      /** `compatible`: the cluster has compacted the archive's revision, and no present pair contradicts the archive. */
+      readonly kind: "same" | "compatible";
+      /** The latest archived put that was found in the cluster; 0 for none, and infinite if it is the archive's last. */
       readonly sharedRevision: number;
       /** Whether the archive has keys, of which not one has lasted in the cluster. */
       readonly isDisjoint: boolean;
@@ -53,60 +52,114 @@ export async function relationOf(
     return different(
       `the archive reaches revision ${Math.max(highest, revision)}, but the cluster only ${current}`,
     );
-  const { client, range, patienceMs } = cluster;
-  const options = { deadlineMs: Date.now() + patienceMs };
-  if (await isReadable(client, range.key, revision, options))
-    return withinRateLimits({}, () => compareAtRevision(archive, cluster));
-  if (revision >= oldest && (await isReadable(client, range.key, oldest, options)))
+  if (await canRead(cluster, revision))
+    return withinRateLimits({}, () => compareAtEnd(archive, cluster));
+  if (revision >= oldest && (await canRead(cluster, oldest)))
     return different(`a restore of the cluster has skipped revision ${revision}`);
   return withinRateLimits({}, () => compareWithPresent(archive, cluster));
 }
 
-async function compareAtRevision(archive: Archive, cluster: Cluster): Promise<Relation> {
+/** Compares the range at the revision that the archive has reached; undefined if the cluster cannot read that one. */
+export async function relationAt(
+  archive: Archive,
+  cluster: Cluster,
+  { current }: LiveRevisions,
+): Promise<Relation | undefined> {
   const { revision } = archive;
-  for await (const { key, one, other } of compared(archive, cluster, revision))
+  if (revision > current || !(await canRead(cluster, revision))) return undefined;
+  return withinRateLimits({}, () => compareExactly(pairsOfRange(archive, cluster, revision)));
+}
+
+async function compareAtEnd(archive: Archive, cluster: Cluster): Promise<Relation> {
+  const lastPut = await archive.lastPut();
+  async function* pairs() {
+    yield* pairsOfRange(archive, cluster, archive.revision);
+    yield* samples(await otherPairs(archive), cluster, archive.revision);
+    // Locks and queues leave no key at the end.
+    if (lastPut && (await canRead(cluster, lastPut.modRevision)))
+      yield* samples([lastPut], cluster, lastPut.modRevision);
+  }
+  return compareExactly(pairs(), lastPut);
+}
+
+async function compareExactly(pairs: AsyncIterable<Compared>, lastPut?: KeyValue) {
+  let shared = 0;
+  for await (const { key, one, other, revision, isDenied } of pairs) {
+    if (isDenied) continue;
     if (!isSamePair(one, other)) return differsAt(key, revision);
-  return { kind: "same" };
+    shared = Math.max(shared, one?.modRevision ?? 0);
+  }
+  return { kind: "same", sharedRevision: upTo(shared, lastPut), isDisjoint: false } as const;
 }
 
 async function compareWithPresent(archive: Archive, cluster: Cluster): Promise<Relation> {
   const { revision } = archive;
-  let [sharedRevision, hasKeys, hasLasted] = [0, false, false];
-  for await (const { key, one: archived, other: now } of compared(archive, cluster, 0)) {
+  async function* pairs() {
+    yield* pairsOfRange(archive, cluster, 0);
+    yield* samples(await otherPairs(archive), cluster, 0);
+  }
+  let [shared, hasKeys, mayHaveLasted] = [0, false, false];
+  for await (const { key, one: archived, other: now, isDenied = false } of pairs()) {
     hasKeys ||= archived !== undefined;
+    mayHaveLasted ||= isDenied;
     if (now === undefined || now.createRevision > revision) continue;
     const isUnchanged = now.modRevision <= revision;
     const fits = isUnchanged
       ? isSamePair(archived, now)
       : archived?.createRevision === now.createRevision && archived.version < now.version;
     if (!fits) return differsAt(key, revision);
-    hasLasted = true;
-    if (isUnchanged) sharedRevision = Math.max(sharedRevision, now.modRevision);
+    mayHaveLasted = true;
+    if (isUnchanged) shared = Math.max(shared, now.modRevision);
   }
-  return { kind: "compatible", sharedRevision, isDisjoint: hasKeys && !hasLasted };
+  const sharedRevision = upTo(shared, await archive.lastPut());
+  return { kind: "compatible", sharedRevision, isDisjoint: hasKeys && !mayHaveLasted };
 }
 
-/** The pairs of the range in the archive and in the cluster, then those of a few other keys. */
-async function* compared(archive: Archive, cluster: Cluster, revision: number) {
-  const { client, range, patienceMs } = cluster;
-  yield* pairsByKey(archive, await clusterSource({ ...cluster, revision }), range);
-  const lastPut = await archive.lastPutKey();
-  const samples = [
-    ...(lastPut ? await firstPairs(archive, { key: lastPut }) : []),
+function upTo(sharedRevision: number, lastPut: KeyValue | undefined): number {
+  return sharedRevision === lastPut?.modRevision ? Infinity : sharedRevision;
+}
+
+function canRead({ client, range, patienceMs }: Cluster, revision: number): Promise<boolean> {
+  return isReadable(client, range.key, revision, { deadlineMs: Date.now() + patienceMs });
+}
+
+/** A key in the archive (`one`), and in the cluster at a revision (`other`). */
+interface Compared {
+  readonly key: Uint8Array;
+  readonly one: KeyValue | undefined;
+  readonly other: KeyValue | undefined;
+  readonly revision: number;
+  readonly isDenied?: boolean;
+}
+
+async function* pairsOfRange(archive: Archive, cluster: Cluster, revision: number) {
+  const source = await clusterSource({ ...cluster, revision });
+  for await (const pair of pairsByKey(archive, source, cluster.range))
+    yield { ...pair, revision } as Compared;
+}
+
+async function* samples(pairs: readonly KeyValue[], cluster: Cluster, revision: number) {
+  for (const one of pairs) {
+    const { key } = one;
+    const deadlineMs = Date.now() + cluster.patienceMs;
+    const options = { deadlineMs, repeatable: true, isOptional: true };
+    const response = await cluster.client
+      .call(KVService.range, { key, revision }, options)
+      .catch((error: unknown) => {
+        if (!(error instanceof RpcError) || error.details !== rpcErrors.permissionDenied.message)
+          throw error;
+      });
+    yield { key, one, other: response?.kvs[0], revision, isDenied: !response } as Compared;
+  }
+}
+
+/** The key of the last put, and the first keys, as the archive has them now. */
+async function otherPairs(archive: Archive): Promise<KeyValue[]> {
+  const lastPut = await archive.lastPut();
+  return [
+    ...(lastPut ? await firstPairs(archive, { key: lastPut.key }) : []),
     ...(await firstPairs(archive, prefixRange(""))),
   ];
-  for (const one of samples) {
-    const { key } = one;
-    const options = { deadlineMs: Date.now() + patienceMs, repeatable: true, isOptional: true };
-    try {
-      const { kvs } = await client.call(KVService.range, { key, revision }, options);
-      yield { key, one, other: kvs[0] };
-    } catch (error) {
-      const isDenied =
-        error instanceof RpcError && error.details === rpcErrors.permissionDenied.message;
-      if (!isDenied) throw error;
-    }
-  }
 }
 
 async function firstPairs(archive: Archive, range: KeyRange): Promise<KeyValue[]> {

@@ -55,9 +55,10 @@ export class Selection {
   }
 
   /** For each value that has applied to no key so far, and so may be mistyped. */
-  warnings(): string[] {
+  warnings({ isOnlyReading = false } = {}): string[] {
+    // A list shows by itself what an exclusion has missed.
     return this.#all
-      .filter(({ isUsed }) => !isUsed)
+      .filter(({ isUsed, flag }) => !isUsed && !(isOnlyReading && flag === "exclude"))
       .map(({ flag, text }) => {
         const rule =
           flag === "namespace" ? "" : "; a pattern must match the whole key, and * is any text";

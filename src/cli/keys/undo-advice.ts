@@ -8,10 +8,14 @@ import { counted } from "../counted.ts";
 import { patternOf } from "./key-pattern.ts";
 import type { PrefixHistory } from "./prefix-history.ts";
 import type { Step } from "./undo-plan.ts";
-import { type UndoQuery, undoCommand } from "./undo-query.ts";
+import { relatedCommand, type UndoQuery, undoCommand } from "./undo-query.ts";
 
 /** A time rarely falls right before the mistake: in a busy prefix, an ordinary write comes first. */
-export function otherWrites({ until }: UndoQuery, { changes }: PrefixHistory): string | undefined {
+export function otherWrites(
+  query: UndoQuery,
+  { changes, targetRevision }: PrefixHistory,
+): string | undefined {
+  const { until, selection } = query;
   const counts = new Map<number, number>();
   for (const { revision, isSelected } of changes.keys.values())
     if (isSelected) counts.set(revision, (counts.get(revision) ?? 0) + 1);
@@ -26,8 +30,10 @@ export function otherWrites({ until }: UndoQuery, { changes }: PrefixHistory): s
       ? `only the first write after that time, revision ${untilRevision}, which may not be the mistake`
       : `${others.length} writes after that time, which may not all be mistakes`;
   const rivals = until === undefined ? [...counts] : others;
-  if (rivals.some(([other, count]) => other !== revision && count === keys))
-    return `this reverts ${reverted}; etcdx ctl history --prefix --since TIME lists the writes`;
+  if (rivals.some(([other, count]) => other !== revision && count === keys)) {
+    const words = `history --prefix --since ${targetRevision}`;
+    return `this reverts ${reverted}. To list the writes, use: ${relatedCommand(query, words, selection.flags)}`;
+  }
   const largest = until === undefined ? "The largest later write is kept:" : "The largest is";
   return `this reverts ${reverted}. ${largest} revision ${revision}, with ${counted(keys, "key")}; to revert only that, use --to ${revision - 1}`;
 }
@@ -52,12 +58,14 @@ export function laterDeletes(
 /** A later write may have left the mistake in the value, as a controller does that writes only an object's status. */
 export function keptMistake(
   query: UndoQuery,
-  { targetRevision }: PrefixHistory,
+  { targetRevision, hasGap }: PrefixHistory,
   step: Step,
 ): string {
   const pattern = patternOf(step.name);
+  // An undo cannot span a gap.
+  const until = hasGap && step.modRevision > 0 ? step.modRevision : "latest";
   const command = undoCommand(query, {
-    words: `--prefix --to ${targetRevision} --until latest`,
+    words: `--prefix --to ${targetRevision} --until ${until}`,
     selection: [`--match=${pattern}`],
     ...(pattern === step.name && { prefix: step.name }),
   });

@@ -50,7 +50,10 @@ export async function plan(query: UndoQuery, history: PrefixHistory): Promise<St
   const add = async (name: string, change: KeyChange, now?: KeyValue): Promise<void> => {
     const decideFor = isDeletedOnly ? decideDeleted : decide;
     if (!change.isSelected) {
-      if (isWrite(decideFor(change, now, history, false))) steps.push(excluded(query, name));
+      const decision = decideFor(change, now, history, false);
+      // If no key is selected, no revision is the mistake.
+      const isLeftOut = history.changes.untilRevision === 0 ? decision : isWrite(decision);
+      if (isLeftOut) steps.push(excluded(query, name));
       return;
     }
     const lease = (now === undefined ? change.first : change.before)?.lease ?? 0n;

@@ -66,9 +66,17 @@ export interface OtherUndo {
 
 /** Another undo with the cluster and the archive of this one, ready to run. */
 export function undoCommand(query: UndoQuery, other: OtherUndo): string {
-  const { call } = query;
-  const { values, environment } = call;
   const { words, prefix = query.prefix, selection = query.selection.flags } = other;
+  const switches = ["drop-expired-leases", "include-locks"].flatMap((name) =>
+    query.call.values.bool(name) ? `--${name}` : [],
+  );
+  return relatedCommand({ ...query, prefix }, `undo ${words}`, [...selection, ...switches]);
+}
+
+/** A command of `etcdx ctl` with the cluster, the archive and the prefix of this undo. `words` is ready for a shell. */
+export function relatedCommand(query: UndoQuery, words: string, more: readonly string[]): string {
+  const { call, prefix } = query;
+  const { values, environment } = call;
   // A flag that repeats a variable is an error.
   const isFlag = (name: string): boolean =>
     values.changed(name) && !environment[variableOf("ETCDCTL_", name)];
@@ -91,11 +99,8 @@ export function undoCommand(query: UndoQuery, other: OtherUndo): string {
       .map((name) => `--${name}=${values.text(name)}`),
     ...SECURITY_FLAGS.filter(given).map((name) => `--${name}=${values.bool(name)}`),
     ...(given("user") ? [`--user=${user}`] : []),
-    ...["drop-expired-leases", "include-locks"].flatMap((name) =>
-      values.bool(name) ? `--${name}` : [],
-    ),
     ...(given("endpoints") ? [`--endpoints=${query.session.options.endpoints.join()}`] : []),
   ].map((flag) => withoutCredentials(flag));
-  const rest = [...selection, ...flags, ...(prefix.startsWith("-") ? ["--"] : []), prefix];
-  return `etcdx ctl undo ${words} ${rest.map(shellWord).join(" ")}`;
+  const rest = [...more, ...flags, ...(prefix.startsWith("-") ? ["--"] : []), prefix];
+  return `etcdx ctl ${words} ${rest.map(shellWord).join(" ")}`;
 }

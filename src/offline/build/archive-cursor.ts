@@ -70,9 +70,9 @@ export class ArchiveCursor {
     return [];
   }
 
-  lastPutKey(): Uint8Array | undefined {
-    const key = this.#open.replay.lastPutKey;
-    return key && copyBytes(key);
+  lastPut(): KeyValue | undefined {
+    const event = this.#open.replay.lastPut;
+    return event && pairOf(event.kv);
   }
 
   /** Moves on by at most one segment, and returns its changes in the span. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { join } from "node:path";
+import { equalBytes } from "../../base/bytes.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
@@ -110,7 +111,11 @@ async function importFirstIntact(
       disk.removeTree(join(directory, DECRYPTED));
     }
   }
-  const advice = `no earlier backup and its archive reach the target: set ${source.flag ?? "--to"} to an earlier revision`;
+  const remedy =
+    source.flag === undefined
+      ? "set --to to an earlier revision"
+      : `use another copy of the backups, or set ${source.flag} to a point that another backup reaches`;
+  const advice = `no earlier backup and its archive reach the target: ${remedy}`;
   throw new OfflineError([...skipped, advice].join("; "));
 }
 
@@ -179,9 +184,8 @@ export class Replay {
     return { index, term, revision, fingerprint, unixMs, backup, timeline, entries };
   }
 
-  /** The key of the last put that was applied. */
-  get lastPutKey(): Uint8Array | undefined {
-    return this.#lastPut?.key;
+  get lastPut(): StoredEvent | undefined {
+    return this.#lastPut;
   }
 
   /** Applies at most one segment. */
@@ -231,6 +235,9 @@ export class Replay {
       const mark = marks[next];
       for (const event of events) {
         if (event.kind === "put") this.#lastPut = event;
+        // A transaction can delete a key that it has written.
+        else if (event.main === this.#lastPut?.main && equalBytes(event.key, this.#lastPut.key))
+          this.#lastPut = undefined;
         take?.(event, mark ?? file);
       }
       const revision = store.currentRevision;

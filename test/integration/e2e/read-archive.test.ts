@@ -13,7 +13,13 @@ import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { MemoryTerminal, runCtl } from "../golden/run-ctl.ts";
-import { archivedMember, connected, PATIENCE, snapshot, timeBetweenWrites } from "./archived-member.ts";
+import {
+  archivedMember,
+  connected,
+  PATIENCE,
+  snapshot,
+  timeBetweenWrites,
+} from "./archived-member.ts";
 
 const TIME = / ?\d{4}-\d\d-\d\d \d\d:\d\d:\d\d( or earlier)? ?/g;
 
@@ -114,7 +120,8 @@ test("history continues after a gap, and fails after a corrupt segment", async (
     `--data-dir=${first.dataDir}`,
     "--backup-interval=1s",
   );
-  const newest = async () => JSON.parse((await snapshot("list", directory, "-w", "json")).stdout)[0];
+  const newest = async () =>
+    JSON.parse((await snapshot("list", directory, "-w", "json")).stdout)[0];
   await expect.poll(newest, PATIENCE).toMatchObject({ revision: 7 });
   await first.archived(await second.etcd.put("/p/a", "4"));
   await second.stop();
@@ -143,6 +150,13 @@ test("an archive that is missing or encrypted gives its cause, and an undo chang
   const member = await archivedMember(`--backup-recipients=${await identityToRecipient(identity)}`);
   const good = await member.etcd.put("/p/a", "1");
   await member.archived(await member.etcd.put("/p/a", "bad"));
+  const undo = `undo --prefix /p/ --to ${good} --dry-run --from ${member.directory}`;
+  expect(await member.ctl(...undo.split(" "))).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("restore /p/a"),
+    stderr: expect.stringMatching(/^Warning: this undo uses only the cluster's .* set --identity/),
+  });
+  await member.ctl("compaction", `${good + 1}`);
   const lines = [
     "get /p/a",
     "ls",

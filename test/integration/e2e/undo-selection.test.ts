@@ -17,11 +17,17 @@ async function write(member: Member, ...lines: readonly string[]): Promise<numbe
 
 /** Runs each command that a message suggests, with the words that a shell gives it. */
 async function follow(message: string): Promise<void> {
-  for (const [, line] of message.matchAll(/run: etcdx ctl (.*)/g)) {
-    const words = execFileSync("bash", ["-c", `printf '%s\\0' ${line}`], { encoding: "utf8" });
-    const { code, stderr } = await runCtl([...words.split("\0").slice(0, -1), "--yes"]);
-    expect(code, stderr).toBe(0);
-  }
+  for (const [, line] of message.matchAll(/run: etcdx ctl (.*)/g)) await outputOf(`${line} --yes`);
+}
+
+/** The output of the reading command that a message suggests. */
+const listed = (message: string) => outputOf(/use: etcdx ctl (.*)/.exec(message)?.[1] ?? "none");
+
+async function outputOf(line: string): Promise<string> {
+  const words = execFileSync("bash", ["-c", `printf '%s\\0' ${line}`], { encoding: "utf8" });
+  const { code, stdout, stderr } = await runCtl(words.split("\0").slice(0, -1));
+  expect(code, stderr).toBe(0);
+  return stdout;
 }
 
 test("a namespace comes back alone, and the preview names the cluster-wide objects", async () => {
@@ -44,11 +50,11 @@ test("a namespace comes back alone, and the preview names the cluster-wide objec
     "The selection leaves out 3 changed keys.",
   ]);
   expect(stderr).toBe("");
-  const listed = await run(
+  const history = await run(
     member,
     `history --prefix /registry/ --since ${to} --until ${to + 1} --namespace shop,billing --exclude */web`,
   );
-  expect(listed.stdout.match(/(?<=deleted {2}\/registry\/).*/g)).toEqual([
+  expect(history.stdout.match(/(?<=deleted {2}\/registry\/).*/g)).toEqual([
     shop[0],
     others[0],
     shop[1],
@@ -118,9 +124,7 @@ test("--until takes a time, from a member or from the archive, and a tie gives n
       /^restore \/p\/a\nrestore \/p\/b\nkeep {4}\/p\/c .*use --until 6 instead/s,
     );
     for (const warning of [stderr, (await run(member, undo)).stderr])
-      expect(warning).toMatch(
-        /^Warning: this reverts [^;]*; etcdx ctl history --prefix --since TIME lists the writes\n$/,
-      );
+      expect(await listed(warning)).toMatch(/^5 .*\/p\/a\n6 .*\/p\/b\n7 .*\/p\/c\n/);
   }
 });
 
@@ -166,6 +170,33 @@ test.each([
     expect.stringContaining("0 to restore"),
     expect.stringMatching(/^Warning: .* brings back only missing keys/),
   ]);
+  expect(await listed(again.stderr)).toContain("~ /p/base\n");
+});
+
+test.each([
+  ["the prefix differs at the target", "put /p/x new", "put /lock 1", 0],
+  ["the last put differs", "put /p/x new", "put /lock 2", 4],
+])("histories with equal ends differ if %s", async (_, first, last, compacted) => {
+  const lost = await archivedMember();
+  const to = await write(lost, "put /a 1", "put /p/x lost");
+  await lost.archived(await write(lost, "del /p/x", "put /lock 1", "del /lock"));
+  await lost.stop();
+  const member = await restored("--from", lost.directory, "--to=2", "--bump-revision=0");
+  await write(member, first, "del /p/x", last, "del /lock");
+  if (compacted > 0) await write(member, `compaction ${compacted}`);
+  const undo = `undo --prefix /p/ --to ${to} --from ${lost.directory} --yes`;
+  const timeline = /--history (\S+)/.exec((await run(member, undo)).stderr)?.[1];
+  const { code, stderr } = await run(member, `${undo} --timeline ${timeline}`);
+  expect([code, stderr]).toEqual([1, expect.stringContaining("have different histories")]);
+  expect(await member.values("/p/")).toBe("");
+});
+
+test("a selection that matches nothing leaves out every changed key", async () => {
+  const member = await connected();
+  const to = await write(member, "put /p/a 1");
+  await write(member, "put /p/a 2", "put /p/b 1");
+  const { stdout } = await run(member, `undo --prefix /p/ --to ${to} --match a`);
+  expect(stdout).toContain("The selection leaves out 2 changed keys.");
 });
 
 test("a revision that a restore has skipped is no target", async () => {
