@@ -135,6 +135,24 @@ test("make-mirror repeats a long backlog without a watch, and then follows", LON
   expect(await sent()).toBe(1);
 });
 
+test("make-mirror --rev copies from a member that has lost its quorum", async () => {
+  const source = await TestCluster.start([ETCD, ETCD], tempDir(), FAST);
+  const destination = await TestCluster.start([ETCD], tempDir(), FAST);
+  onTestFinished(async () => void (await Promise.all([source.dispose(), destination.dispose()])));
+  const key = Buffer.from("/app/last");
+  await source.ask(0, (client) => client.unary(KVService.put, { key }));
+  await source.kill(1);
+  start(
+    "ctl",
+    "make-mirror",
+    "--rev=2",
+    `--endpoints=${source.endpoints[0]}`,
+    ...destination.endpoints,
+  );
+  const copied = () => destination.ask(0, (client) => client.unary(KVService.range, { key }));
+  await expect.poll(copied, POLL).toMatchObject({ count: 1 });
+});
+
 test(
   "a user who may not save a snapshot is warned of the watch, and etcdx needs neither",
   LONG,
