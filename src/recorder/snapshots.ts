@@ -12,7 +12,7 @@ import { diskSpace } from "../platform/disk-space.ts";
 import { WorkerThread } from "../platform/worker-thread.ts";
 import type { BackupChunk, BackupSource } from "../server/backups/index.ts";
 import type { ChangeLog, EntryId } from "./change-log.ts";
-import { type Source, soon } from "./connect.ts";
+import { headOf, type Source, soon } from "./connect.ts";
 import { NURSERY_MIB, PLACE_MS_MAX, SYNC_MS } from "./limits.ts";
 import type { SnapshotCalls } from "./snapshot-thread.ts";
 
@@ -46,6 +46,8 @@ export class Snapshots {
 
   async open({ client, options, clusterId }: Source): Promise<BackupSource> {
     const { log, directory, recipients } = this.#options;
+    // This renews an expired token, which the status of etcd 3.5 rejects with an error of its own.
+    await headOf(client);
     this.dbSize = (await client.call(MaintenanceService.status, {}, soon())).dbSize;
     this.#requireSpace();
     if (this.#isStopped) throw new Error("the command is stopping");
