@@ -2,7 +2,7 @@
 //
 // Credentials, flags and directories of `etcdx backup`.
 
-import { existsSync, globSync } from "node:fs";
+import { existsSync, globSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { RenewableFiles, TestAuthority } from "../../support/harness/certificates.ts";
@@ -26,7 +26,11 @@ test("a dry run writes nothing, and wrong flags and directories are rejected", L
   const recorded = await RecordedCluster.create([ETCD]);
   const other = await RecordedCluster.create([oldestCommands()[0] ?? ETCD]);
   const plan = await runEtcdx(recorded.words("--dry-run", "--backup-interval=6h"));
-  expect(plan).toMatchObject({ status: 0, stderr: "", stdout: /every 6h.* keep the last 48/ });
+  expect(plan).toMatchObject({
+    status: 0,
+    stderr: "",
+    stdout: expect.stringMatching(/every 6h.* keep the last 48/),
+  });
   expect(existsSync(recorded.dataDir)).toBe(false);
   expect((await runEtcdx(other.words("--dry-run"))).stdout).toMatch(/Warning: .* 3\.5\.18/);
   expect((await runEtcdx(recorded.words("--dry-run", "--backup-keep=999999999"))).stdout).toMatch(
@@ -53,7 +57,10 @@ test.each([...RELEASES, etcdxCommand()])(
   "$name: enabling authentication ends it, root resumes it, and a restore says so",
   LONG,
   async (command) => {
-    const args = ["--auth-token-ttl=2", "--bcrypt-cost=4"];
+    // Unlike a simple token, a JWT also expires while it is in use.
+    const key = join(tempDir(), "key");
+    writeFileSync(key, "the secret of this test");
+    const args = [`--auth-token=jwt,priv-key=${key},sign-method=HS256,ttl=5s`, "--bcrypt-cost=4"];
     const recorded = await RecordedCluster.create([command], { args });
     for (const line of [
       "user add root:secret",
@@ -83,7 +90,7 @@ test.each([...RELEASES, etcdxCommand()])(
     recorded.connection = [...recorded.connection, "--user=root:secret"];
     await recorded.start();
     await recorded.logged("made a backup");
-    // The watch is renewed after 10 s, long after a token that is not used has expired.
+    // The watch is renewed after 10 s, when its token has expired.
     const page = () => metricsText(recorded.cluster.endpoints[0]);
     const labels = { grpc_method: "Watch" };
     const watches = async () => metricIn(await page(), "grpc_server_started_total", labels);

@@ -199,7 +199,7 @@ test.runIf(mounts).each(["hung", "full"])(
       await expect.poll(() => recorded.metric("etcdx_backup_revision"), POLL).toBe(revision);
       await expect
         .poll(() => recorded.health(), POLL)
-        .toMatchObject({ status: 503, reason: /fail/ });
+        .toMatchObject({ status: 503, reason: expect.stringContaining("fail") });
       expect(await ofMember(recorded, "etcd_debugging_mvcc_slow_watcher_total")).toBe(0);
     } finally {
       if (fault === "full") disk.free();

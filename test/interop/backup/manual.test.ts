@@ -30,7 +30,11 @@ test.runIf(orLeftOut(canBoot(), NO_MACHINES)).each(RELEASES)(
   { timeout: SCRIPT_MS_MAX + 10_000 },
   async ({ name, words }) => {
     const version = name.slice("etcd ".length, "etcd 3.x".length);
-    const book = await etcdRunbook(words[0] ?? "", version, "election-timeout: 5000\n");
+    const book = await etcdRunbook(
+      words[0] ?? "",
+      version,
+      "auto-compaction-mode: periodic\nelection-timeout: 5000\n",
+    );
     const restoreSteps = [0, 4];
     book.add(CHECKS);
     // Only root can read the credentials, as on most platforms.
@@ -43,13 +47,13 @@ test.runIf(orLeftOut(canBoot(), NO_MACHINES)).each(RELEASES)(
     book.add("unset -f etcdx");
 
     // A deleted prefix, noticed after a compaction.
-    book.add("REVISION=$(put /app/a good); etcdx ctl del --prefix /app/; archived; compact");
+    book.add("REVISION=$(put /app/a good); etcdx ctl del --prefix /app/; compact; archived");
     book.follow(PAGE, "Undo a deleted prefix");
     book.add('expect_values "good 1"');
 
     // An overwritten value, while the service is killed.
     book.add("systemctl kill --signal=KILL etcdx-backup", 4);
-    book.add("REVISION=$(put /app/a better); put /app/a bad; archived; compact");
+    book.add("REVISION=$(put /app/a better); put /app/a bad; archived; compact; archived");
     book.follow(PAGE, "Undo a deleted prefix", 4, [], (text) => text.replace(" --deleted", ""));
     book.add('expect_values "better 1"');
 
@@ -62,7 +66,7 @@ test.runIf(orLeftOut(canBoot(), NO_MACHINES)).each(RELEASES)(
       version 1 | grep '"etcdserver":"${version}'; archived`);
 
     // A delete right after that restore.
-    book.add("REVISION=$(put /app/a restored); etcdx ctl del /app/a; archived; compact");
+    book.add("REVISION=$(put /app/a restored); etcdx ctl del /app/a; compact; archived");
     book.follow(PAGE, "Undo a deleted prefix");
     book.add('expect_values "restored 1"; put /app/a last; archived; REVISION=latest');
 
