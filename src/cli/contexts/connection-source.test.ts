@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { MemoryTerminal } from "../../../test/integration/golden/run-ctl.ts";
+import { MemoryTerminal, runCtl } from "../../../test/integration/golden/run-ctl.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { openTimedSession } from "../connect.ts";
 import { parseFlags } from "../flags/flag-parser.ts";
@@ -48,7 +48,17 @@ test.each([
   ["--endpoints x:1", { ETCDCTL_CONTEXT: "test" }, "@x:1", undefined, /^$/],
   ["--endpoints x:1", {}, "@x:1", undefined, /^$/],
   ["", OTHER, "eve:e@other:1", undefined, /prod is not used, because ETCDCTL_ENDPOINTS/],
-  ["--user u:v", {}, "u:v@127.0.0.1:2379", undefined, /prod is not used, because --user/],
+  [
+    "--user u:v",
+    {},
+    "u:v@127.0.0.1:2379",
+    undefined,
+    /because --user is set; .* to 127.0.0.1:2379/,
+  ],
+  ["--client-config=", {}, "@127.0.0.1:2379", undefined, /prod is not used/],
+  ["--context test", { ETCDCTL_PASSWORD: "q" }, "tom:q@t:1", "test", /^$/],
+  ["--context test", { ...OTHER, ETCDCTL_PASSWORD: "q" }, "tom:typed@t:1", "test", /^Password/],
+  ["", { ETCDCTL_PASSWORD: "q" }, "ann:p@a:1,b:1", "prod", /^$/],
 ])("a context is used whole or not at all: %j %j", async (line, variables, to, context, told) => {
   const found = await connection(line, variables);
   expect(found).toMatchObject({ to, context, told: expect.stringMatching(told), printed: "" });
@@ -141,6 +151,25 @@ test.each([
     writeFileSync(file, `a: b\n${setting}https://[::1]:2479,https://[fd00::1]:2479\n`);
   }
   expect([...platformSettings(platform, home).values()]).toEqual(["https://[::1]:2479", ...files]);
+});
+
+test("add never saves the default endpoint in place of a variable's, and works beside a damaged file", async () => {
+  const add = (line: string, variables = {}) =>
+    runCtl(`context add new --check=false ${line}`.split(" "), {
+      environment: { HOME: home, ...variables },
+    });
+  expect(await add("--user u:v", OTHER)).toMatchObject({
+    code: 128,
+    stderr: expect.stringContaining("ETCDCTL_ENDPOINTS, ETCDCTL_USER would be ignored"),
+  });
+  const current = join(home, ".config/etcdx/current-context");
+  rmSync(current);
+  symlinkSync("missing", current);
+  await expect(connection("")).rejects.toThrow("current-context");
+  expect(await add("--endpoints n:1")).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("It connects to n:1\n"),
+  });
 });
 
 test("suggested commands name the context", () => {

@@ -31,6 +31,8 @@ export const CONNECTION_FLAGS: readonly string[] = [
   CLIENT_CONFIG,
 ];
 
+const PASSWORD_VARIABLE = variableName("password");
+
 /** Sets the flags that have no value yet from these variables. */
 type ApplyVariables = (environment: Environment) => void;
 
@@ -66,11 +68,16 @@ export function withoutConnection(environment: Environment): Environment {
   return Object.fromEntries(Object.entries(environment).filter(([name]) => !names.includes(name)));
 }
 
+/** Whether a flag says which cluster is meant. An unset shell variable gives an empty path. */
+export function namesCluster({ values }: Call): boolean {
+  return TARGETS.some((name) => values.changed(name) && values.get(name) !== "");
+}
+
 function chooseContext(call: Call, mayUseCurrent: boolean): string | undefined {
   const { values, environment } = call;
   if (values.changed(CONTEXT)) return values.text(CONTEXT);
-  if (!mayUseCurrent || TARGETS.some((name) => values.changed(name))) return undefined;
-  const [variable] = connectionVariables(environment);
+  if (!mayUseCurrent || namesCluster(call)) return undefined;
+  const variable = connectionVariables(environment).find((name) => name !== PASSWORD_VARIABLE);
   const named = environment[variableName(CONTEXT)];
   if (named && variable !== undefined) {
     const both = `${variableName(CONTEXT)} and ${variable} are both set`;
@@ -82,7 +89,9 @@ function chooseContext(call: Call, mayUseCurrent: boolean): string | undefined {
   const flag = CONNECTION_FLAGS.find((name) => name !== "password" && values.changed(name));
   const other = flag === undefined ? variable : `--${flag}`;
   if (current === undefined || other === undefined) return current;
-  warn(call, `the current context ${current} is not used, because ${other} is set`);
+  const isLocal = !TARGETS.some((name) => environment[variableName(name)]);
+  const to = isLocal ? "; this command connects to 127.0.0.1:2379" : "";
+  warn(call, `the current context ${current} is not used, because ${other} is set${to}`);
   return undefined;
 }
 
@@ -104,7 +113,11 @@ function applyContext(call: Call, name: string): void {
   }
   if (settings.has("password") && process.platform !== "win32" && statSync(path).mode & 0o044)
     warn(call, `other users can read the password in ${escapeForTerminal(path)}: use chmod 600`);
-  applySettings(values, settings, path);
+  // Beside another connection variable, the password may be that of another cluster.
+  const password = connectionVariables(environment).length === 1 && environment[PASSWORD_VARIABLE];
+  const lacksPassword = !settings.has("password") && /^[^:]+$/.test(settings.get("user") ?? "");
+  const more = password && lacksPassword ? [["password", password] as const] : [];
+  applySettings(values, new Map([...settings, ...more]), path);
 }
 
 function applyClientFile(call: Call, path: string, applyVariables: ApplyVariables): void {

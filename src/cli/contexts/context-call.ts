@@ -39,7 +39,7 @@ export function shownContext(store: ContextStore, name: string) {
   const hasPassword = settings.delete("password") || isJoined;
   const endpoints = settings.get("endpoints")?.replace(/\/\/[^/@,]*@/g, "//");
   if (endpoints !== undefined) settings.set("endpoints", endpoints);
-  const current = name === store.current();
+  const current = store.isCurrent(name);
   return { name, current, ...settingsObject(settings), "password-stored": hasPassword };
 }
 

@@ -5,6 +5,7 @@
 
 import {
   existsSync,
+  lstatSync,
   mkdirSync,
   readdirSync,
   renameSync,
@@ -80,7 +81,7 @@ export class ContextStore {
   /** @throws {CommandFailure} if its file is unreadable */
   current(): string | undefined {
     const path = this.#directory && this.#path("current-context");
-    if (path === undefined || !existsSync(path)) return undefined;
+    if (path === undefined || !isPresent(path)) return undefined;
     let name: string;
     try {
       name = readTextFile(path).trim();
@@ -91,6 +92,15 @@ export class ContextStore {
     throw badArguments(
       `${path} must contain only the name of a context: run etcdx ctl context use`,
     );
+  }
+
+  /** False also if the file of the current context is damaged, which must not hinder a repair. */
+  isCurrent(name: string): boolean {
+    try {
+      return name === this.current();
+    } catch {
+      return false;
+    }
   }
 
   /** @param name undefined for none */
@@ -107,6 +117,16 @@ export class ContextStore {
   remove(name: string): void {
     const path = this.existingFileOf(name);
     attempt(`remove ${path}`, () => rmSync(path));
+  }
+}
+
+/** Unlike `existsSync`, true for a link whose target is missing. */
+function isPresent(path: string): boolean {
+  try {
+    return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
+  } catch {
+    // An unusable home directory has no contexts.
+    return false;
   }
 }
 

@@ -35,16 +35,33 @@ const POSIX: Readonly<Record<string, string>> = {
  * @throws {CommandFailure} for an invalid pattern
  */
 export function compilePatterns(patterns: readonly string[], options: PatternOptions): RegExp {
+  const flags = options.ignoresCase ? "gis" : "gs";
+  let groups = 0;
   const sources = patterns
     .flatMap((pattern) => pattern.split("\n"))
-    .map((pattern) =>
-      options.isFixed
-        ? pattern.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")
-        : pattern.replace(/\\.|\[:[a-z]+:\]/g, (part) => POSIX[part] ?? part),
-    );
-  const flags = options.ignoresCase ? "gis" : "gs";
-  const any = `(?:${sources.map((source) => compile(source, flags).source).join("|")})`;
-  return compile({ any, word: `(?<!\\w)${any}(?!\\w)`, line: `^${any}$` }[options.extent], flags);
+    .map((pattern) => {
+      if (options.isFixed) return pattern.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+      const { source } = compile(translated(pattern, 0), flags);
+      const joined = translated(pattern, groups);
+      groups += (compile(`${source}|`, "").exec("")?.length ?? 1) - 1;
+      return joined;
+    });
+  const any = compile(`(?:${sources.join("|")})`, flags);
+  const letter = any.unicode ? String.raw`[\p{L}\p{N}_]` : "\\w";
+  const [word, line] = [`(?<!${letter})${any.source}(?!${letter})`, `^${any.source}$`];
+  return new RegExp({ any: any.source, word, line }[options.extent], any.flags);
+}
+
+/** @param groupsBefore those of earlier patterns, by which back-references move */
+function translated(pattern: string, groupsBefore: number): string {
+  return pattern.replace(/\\.|\[\^?\]?(?:\[:[a-z]+:\]|\\.|[^\]])*\]|\{,(?=\d+\})/g, (part) => {
+    if (part === "{,") return "{0,";
+    if (/^\\[1-9]$/.test(part)) return `(?:\\${Number(part[1]) + groupsBefore})`;
+    if (!part.startsWith("[")) return POSIX[part] ?? part;
+    // In grep, a bracket right after the opening one is a member of the list.
+    const list = part.replace(/^(\[\^?)\](?=.)/s, "$1\\]");
+    return list.replace(/(?!^)\[:[a-z]+:\]/g, (name) => POSIX[name] ?? name);
+  });
 }
 
 function compile(source: string, flags: string): RegExp {

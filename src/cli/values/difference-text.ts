@@ -5,7 +5,6 @@ import type { Call } from "../command.ts";
 import { counted } from "../counted.ts";
 import { viewOf } from "../flags/view-flags.ts";
 import { inColour } from "../terminal/colour.ts";
-import { isInteractive } from "../terminal/interactive.ts";
 import { type ValueChange, valueDifference } from "./value-difference.ts";
 
 const COLOURS = { "+": "green", "-": "red", "@": "cyan" } as const;
@@ -13,8 +12,10 @@ const COLOURS = { "+": "green", "-": "red", "@": "cyan" } as const;
 const INDENT = "    ";
 
 /** Whether a person reads the values, and has not asked for them in another form. */
-export function showsDifferences(call: Call): boolean {
-  return isInteractive(call) && !call.values.bool("hex");
+export function showsDifferences({ program, terminal, values }: Call): boolean {
+  if (program.isExact === true || values.changed("write-out") || values.bool("hex")) return false;
+  // Also without a terminal for input, as under xargs, Secrets must not reach the screen.
+  return terminal.outIsTerminal();
 }
 
 /** A change as lines for a terminal, for a command with `viewFlags`. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { goQuote } from "../../base/go-quote.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { durationMs, openSession } from "../../cli/connect.ts";
 import { counted } from "../../cli/counted.ts";
@@ -12,6 +13,7 @@ import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { prefixRange } from "../../cli/key-range.ts";
 import { unlessStored, wantedKeys, withKeys } from "../../cli/keys/open-keys.ts";
 import { Records } from "../../cli/keys/records.ts";
+import { isFormat } from "../../cli/print/printer.ts";
 import { FoundOutput } from "../../cli/search/found-output.ts";
 import { compilePatterns, withTimeLimit } from "../../cli/search/pattern.ts";
 import { type Query, searchPair } from "../../cli/search/search.ts";
@@ -83,6 +85,11 @@ async function run(call: Call): Promise<number> {
 /** Returns whether anything was selected. */
 async function search(call: Call): Promise<boolean> {
   const { values, positional } = call;
+  const format = values.text("write-out");
+  if (!isFormat(format, false))
+    throw badArguments(
+      `-w takes an output format, not ${goQuote(format)}; whole words need --word-regexp`,
+    );
   const words = [...positional];
   const patterns = values.changed("regexp") ? values.list("regexp") : words.splice(0, 1);
   if (patterns.length === 0 || words.length > 1)

@@ -7,8 +7,13 @@ import { formatGoDuration } from "../../../base/go-duration.ts";
 import { escapeForTerminal } from "../../../base/terminal-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { commandDeadline, durationMs, openSession } from "../../../cli/connect.ts";
-import { CONNECTION_FLAGS, withoutConnection } from "../../../cli/contexts/connection-source.ts";
-import { oneName, shownContext } from "../../../cli/contexts/context-call.ts";
+import {
+  CONNECTION_FLAGS,
+  connectionVariables,
+  namesCluster,
+  withoutConnection,
+} from "../../../cli/contexts/connection-source.ts";
+import { fieldText, oneName, shownContext } from "../../../cli/contexts/context-call.ts";
 import { ContextStore } from "../../../cli/contexts/context-store.ts";
 import { platformSettings } from "../../../cli/contexts/platform-settings.ts";
 import { endpointProblem } from "../../../cli/failures/endpoint-problem.ts";
@@ -63,6 +68,11 @@ async function run(call: Call): Promise<number> {
     applySettings(values, platformSettings(from, values.text("dir")), from);
   } else if (values.changed("dir")) throw badArguments("--dir needs --from");
   const hasFlags = CONNECTION_FLAGS.some((flag) => values.changed(flag));
+  const variables = connectionVariables(call.environment);
+  if (hasFlags && !namesCluster(call) && variables.length > 0)
+    throw badArguments(
+      `with connection flags, ${variables.join(", ")} would be ignored: add --endpoints, or use only variables`,
+    );
   const environment = hasFlags ? withoutConnection(call.environment) : call.environment;
   const session = await openSession({ ...call, environment }, { ignoresCurrentContext: true });
   const records = await Records.open(call, session.format);
@@ -71,11 +81,14 @@ async function run(call: Call): Promise<number> {
   store.save(name, settings);
   const shown = shownContext(store, name);
   const next = `Use it with --context ${name}, or by default after: etcdx ctl context use ${name}\n`;
+  const { endpoints, "discovery-srv": domain }: Record<string, unknown> = shown;
+  const target = endpoints ?? domain;
   const asked = settings.has("user") && !settings.has("password");
   records.write(
     () => shown,
     () => [
       `Context ${name} saved${asked ? ", without the password (see --store-password)" : ""}\n`,
+      `It connects to ${fieldText(target)}\n`,
       shown.current ? "" : next,
     ],
   );

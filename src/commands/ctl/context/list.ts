@@ -40,6 +40,6 @@ function shownOrProblem(
   try {
     return shownContext(store, name);
   } catch (error) {
-    return { name, current: name === store.current(), error: errorText(error) };
+    return { name, current: store.isCurrent(name), error: errorText(error) };
   }
 }

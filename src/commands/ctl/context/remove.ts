@@ -17,7 +17,7 @@ function run(call: Call): Promise<number> {
   const name = oneName(call);
   const store = new ContextStore(call.environment);
   return withRecords(call, (records) => {
-    const isCurrent = name === store.current();
+    const isCurrent = store.isCurrent(name);
     store.remove(name);
     if (isCurrent) store.use(undefined);
     records.write(
