@@ -23,8 +23,8 @@ const CALLER = "recorder/recorder.ts";
 export interface RecorderOptions extends RecordingOptions {
   /** Called for each connection, so that renewed certificates are used. */
   readonly clientOptions: () => ClientOptions;
-  /** Gets each member before it is recorded; throws if a new recording must not begin with it. */
-  readonly accept: (source: Source, isNew: boolean) => void;
+  /** Gets each member before it is recorded, and the cluster that has been recorded so far; throws to refuse it. */
+  readonly accept: (source: Source, recordedClusterId: bigint | undefined) => void;
 }
 
 /** Records whichever cluster the endpoints lead to. The caller holds the lock of the directory. */
@@ -73,7 +73,7 @@ export class Recorder {
       if (this.recording === undefined) throw cause;
       return cause;
     }
-    accept(source, this.recording === undefined);
+    accept(source, this.recording?.log.identity.clusterId);
     const recording = this.recording ?? (await this.#begin(source, undefined));
     let wasCurrent = false;
     const cause = await recording.follow(source, signal, () => {

@@ -201,13 +201,16 @@ async function archivedHistory(
   const separation = separationOf(undo, source, archive.revision, relation, changes);
   if (separation !== undefined) {
     const deleted = undoCommand(undo, { words: `--deleted --prefix --to ${targetRevision}` });
+    const own = atTarget
+      ? ` The cluster has its own revision ${targetRevision}: for a mistake that was made after the restore or the loss, omit --from.`
+      : "";
     if (!isDeletedOnly)
       throw failure(
-        `not changed: ${separation}. To bring back the keys of revision ${targetRevision} that are missing now, run: ${deleted}`,
+        `not changed: ${separation}.${own} To bring back the archive's keys of revision ${targetRevision} that are missing now, run: ${deleted}`,
       );
     const diff = relatedCommand(undo, `diff --from-rev ${targetRevision}`, []);
     warnings.push(
-      `${separation}. This undo brings back only missing keys. To list those with other values, use: ${diff}`,
+      `${separation}.${own} This undo brings back only missing keys, with the archive's values. To list those with other values, use: ${diff}`,
     );
     if (changes.untilRevision >= archive.revision) changes.untilRevision = Infinity;
   } else if (isUntilOpen && until !== undefined) {

@@ -9,6 +9,8 @@ import { printable } from "../../base/terminal-text.ts";
 import type { Call } from "../../cli/command.ts";
 import { openSession, tlsOptions } from "../../cli/connect.ts";
 import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { CONTEXT } from "../../cli/flags/client-config.ts";
+import { variableName } from "../../cli/flags/environment.ts";
 import type { ClientOptions } from "../../client/index.ts";
 import { WalError } from "../../core/wal/index.ts";
 import { recorderPaths } from "../../member/index.ts";
@@ -35,7 +37,14 @@ export async function runBackup(call: Call): Promise<number> {
   try {
     requireServerPlatform();
     const settings = readSettings(call);
-    const { onAttemptFailure: _, onWait: __, ...given } = (await openSession(call)).options;
+    const { options, context } = await openSession(call);
+    const { onAttemptFailure: _, onWait: __, ...given } = options;
+    const isNamed = call.values.changed(CONTEXT) || call.environment[variableName(CONTEXT)];
+    const current = isNamed ? undefined : context;
+    if (current !== undefined)
+      call.terminal.error(
+        `Warning: this uses the current context, which can change; to keep this cluster, add --context ${current}\n`,
+      );
     const clientOptions = (): ClientOptions => {
       const tls = tlsOptions(call.values);
       return { ...given, ...(tls && { tls }), seeksLeader: false };
@@ -44,7 +53,7 @@ export async function runBackup(call: Call): Promise<number> {
       const source = await connect(clientOptions());
       source.client.close();
       printPlan(call, source, settings);
-    } else await record(call, settings, clientOptions);
+    } else await record(call, settings, clientOptions, current);
     return ExitCode.success;
   } catch (cause) {
     if (cause instanceof CommandFailure) throw cause;
@@ -68,10 +77,19 @@ function printPlan({ terminal }: Call, source: Source, settings: Settings): void
   terminal.out(`${escaped([planText(source, settings), ...lines].join("\n"))}\n`);
 }
 
-/** Prints the plan for a new directory, and otherwise warns once about each old release. */
-function acceptor(call: Call, settings: Settings, logger: Logger) {
+/**
+ * Prints the plan for a new directory, and otherwise warns once about each old release.
+ * @param current the current context, if nothing else has named the cluster
+ */
+function acceptor(call: Call, settings: Settings, logger: Logger, current: string | undefined) {
   let warned: string | undefined;
-  return (source: Source, isNew: boolean): void => {
+  return (source: Source, recordedId: bigint | undefined): void => {
+    const isNew = recordedId === undefined;
+    if (!isNew && recordedId !== source.clusterId && current !== undefined)
+      throw new CommandFailure(
+        ExitCode.error,
+        `${settings.dataDir} has the backups of cluster ${recordedId.toString(16)}, but the current context ${current} is another cluster: name the one to record with --context`,
+      );
     const warning = versionWarning(source);
     if (isNew) printPlan(call, source, settings);
     else if (warning !== undefined && warning !== warned) logger.log("warn", CALLER, warning);
@@ -79,7 +97,12 @@ function acceptor(call: Call, settings: Settings, logger: Logger) {
   };
 }
 
-async function record(call: Call, settings: Settings, clientOptions: () => ClientOptions) {
+async function record(
+  call: Call,
+  settings: Settings,
+  clientOptions: () => ClientOptions,
+  current: string | undefined,
+) {
   setHeapGrowth(HEAP_GROWTH_PERCENT);
   const { config, dataDir, metricsUrls } = settings;
   const [disk, paths, clock] = [new NodeDisk(), recorderPaths(dataDir), systemClock];
@@ -90,7 +113,7 @@ async function record(call: Call, settings: Settings, clientOptions: () => Clien
   });
   const { logger, flush } = await openProgramLog(call.terminal);
   const platform = { disk, clock, timers: systemTimers, random: osRandom, logger };
-  const accept = acceptor(call, settings, logger);
+  const accept = acceptor(call, settings, logger, current);
   const recorder = new Recorder({ ...platform, config, paths, clientOptions, accept });
   const signals = catchStopSignals(process);
   const stop = new AbortController();

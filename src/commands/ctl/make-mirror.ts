@@ -10,6 +10,7 @@ import { historyOf } from "../../cli/keys/cluster-history.ts";
 import { Mirror } from "../../cli/recipes/mirror.ts";
 import { askPassword, passwordLogin } from "../../cli/terminal/password.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { Waiting } from "../../cli/terminal/waiting.ts";
 import type { ClientOptions } from "../../client/index.ts";
 
 export const makeMirror = command({
@@ -59,7 +60,7 @@ async function run(call: Call): Promise<number> {
       "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one",
     );
   }
-  const { tls: _, login: __, ...shared } = session.options;
+  const { tls: _, login: __, onWait, ...shared } = session.options;
   const login = destinationLogin(call);
   const there = {
     ...shared,
@@ -67,7 +68,9 @@ async function run(call: Call): Promise<number> {
     ...(tls === undefined ? {} : { tls }),
     ...(login === undefined ? {} : { login }),
   };
-  const reason = await mirror(call, session, there);
+  // The source's diagnosis would name the wrong endpoints.
+  const waiting = onWait && { onWait: new Waiting(call.terminal, there).begin };
+  const reason = await mirror(call, session, { ...there, ...waiting });
   // Without a reason etcdctl prints the nothing that it got.
   throw new CommandFailure(ExitCode.error, reason ?? "<nil>");
 }

@@ -188,6 +188,7 @@ test.each([
   const timeline = /--history (\S+)/.exec((await run(member, undo)).stderr)?.[1];
   const { code, stderr } = await run(member, `${undo} --timeline ${timeline}`);
   expect([code, stderr]).toEqual([1, expect.stringContaining("have different histories")]);
+  expect(stderr.includes("omit --from")).toBe(compacted === 0);
   expect(await member.values("/p/")).toBe("");
 });
 

@@ -5,6 +5,7 @@
 import { existsSync, globSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { ContextStore } from "../../../src/cli/contexts/context-store.ts";
 import { RenewableFiles, TestAuthority } from "../../support/harness/certificates.ts";
 import { freePort } from "../../support/harness/free-port.ts";
 import { metricIn, metricsText } from "../../support/harness/metrics.ts";
@@ -139,4 +140,23 @@ test("it names a wrong certificate, and uses a renewed one", LONG, async () => {
   await recorded.restorable();
   expect(await recorded.health()).toMatchObject({ status: 200, gaps: [] });
   expect((await recorded.restore(revision)).status).toBe(0);
+});
+
+test("the command does not follow the current context to another cluster", async () => {
+  const [one, two] = [await RecordedCluster.create([ETCD]), await RecordedCluster.create([ETCD])];
+  const environment = { ETCDX_CONFIG_DIR: tempDir() };
+  const store = new ContextStore(environment);
+  for (const [name, { cluster }] of Object.entries({ one, two }))
+    store.save(name, new Map([["endpoints", `${cluster.endpoints}`]]));
+  Object.assign(one, { connection: [], environment });
+  store.use("one");
+  await one.start();
+  expect(one.log).toContain("to keep this cluster, add --context one");
+  await one.stop();
+  store.use("two");
+  one.begin();
+  expect(await one.exitCode()).toBe(1);
+  expect(one.log).toContain("the current context two is another cluster");
+  await one.start("--context=one");
+  expect(one.log).not.toMatch(/Warning|new timeline/);
 });
