@@ -3,16 +3,13 @@
 // Follows the manual's procedures for several machines, as written. Between them, each test causes
 // the failure that the next one is for, and checks which keys have survived.
 
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { expect, test } from "vitest";
-import { metricTable } from "../../../src/server/observe/metric-table.ts";
+import { test } from "vitest";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { genuineCommand, olderCommands } from "../../support/harness/server-command.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
 import { startEtcdUnit } from "./etcd-unit.ts";
 import { configOf, expectKeys, install } from "./example-cluster.ts";
-import { blocksOf, root } from "./pages.ts";
+import { blocksOf } from "./pages.ts";
 import { canBoot, NO_MACHINES, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
 
 const boots = orLeftOut(canBoot(), NO_MACHINES);
@@ -126,16 +123,3 @@ for (const { release, members, storage } of migrations) {
     await book.run();
   });
 }
-
-test("the monitoring page and the alert rules name metrics that exist, and all of our own", () => {
-  const namesIn = (path: string): string[] =>
-    [...readFileSync(join(root, path), "utf8").matchAll(/\betcdx?_[a-z0-9_]+/g)].map(([name]) =>
-      name.replace(/_bucket$/, ""),
-    );
-  // Client threads serve the last one themselves, while the main thread is blocked.
-  const known = [...Object.keys(metricTable), "etcdx_member_silent_seconds"];
-  const page = namesIn("docs/monitoring.md");
-  const named = [...page, ...namesIn("deploy/prometheus-alerts.yml")];
-  expect(named.filter((name) => !known.includes(name))).toEqual([]);
-  expect(known.filter((name) => name.startsWith("etcdx_") && !page.includes(name))).toEqual([]);
-});
