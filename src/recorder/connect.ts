@@ -84,11 +84,18 @@ export async function connect(options: ClientOptions, ownId?: bigint): Promise<S
   const own = found.filter(({ clusterId }) => clusterId === ownId);
   const usable = own.length > 0 ? own : found;
   const isMixed = new Set(usable.map(({ clusterId }) => clusterId)).size > 1;
-  const chosen = isMixed ? undefined : (usable.find(({ isLeader }) => !isLeader) ?? usable[0]);
+  // One member that was reset, or a reused address, must not take over while the others are down.
+  const isStray = ownId !== undefined && own.length === 0 && found.length <= failures.size;
+  const chosen =
+    isMixed || isStray ? undefined : (usable.find(({ isLeader }) => !isLeader) ?? usable[0]);
   for (const client of clients) if (client !== chosen?.client) client.close();
   if (chosen !== undefined) return chosen;
-  if (!isMixed) throw unusable(failures);
+  if (found.length === 0) throw unusable(failures);
   const ids = found.map(({ endpoint, clusterId }) => `${endpoint} is of ${clusterId.toString(16)}`);
+  if (!isMixed)
+    throw new Error(
+      `${ids.join(", ")}, which is another cluster, and the other endpoints fail: if you have replaced the cluster, start its members, or remove them from --endpoints`,
+    );
   throw new Error(`the endpoints are of several clusters (${ids.join(", ")}): correct --endpoints`);
 }
 

@@ -5,6 +5,7 @@
 import type { Event } from "../api/gen/mvccpb.ts";
 import { GrpcCode } from "../api/rpc-errors.ts";
 import type { Clock } from "../base/contracts/clock.ts";
+import type { Logger } from "../base/contracts/logger.ts";
 import { pause, type Timers } from "../base/contracts/timers.ts";
 import { asError } from "../base/error-text.ts";
 import { RpcError, WATCH_BACKLOG_MAX } from "../client/index.ts";
@@ -13,9 +14,11 @@ import { AuthProbe } from "./auth-probe.ts";
 import type { ChangeLog } from "./change-log.ts";
 import { headOf, isDenial, type Source } from "./connect.ts";
 import { LeaseTtls } from "./lease-ttls.ts";
-import { CHECK_MS, PENDING_BYTES_MAX, STALLED_WATCHES_MAX } from "./limits.ts";
+import { CHECK_MS, LARGE_BACKLOG, PENDING_BYTES_MAX, STALLED_WATCHES_MAX } from "./limits.ts";
 import { oldestRevision } from "./oldest-revision.ts";
 import { RenewedWatch } from "./renewed-watch.ts";
+
+const CALLER = "recorder/feed.ts";
 
 /** The cluster's history does not continue the log. */
 export class OtherHistory extends Error {
@@ -49,6 +52,7 @@ export interface FeedOptions {
   readonly skipped: (afterRevision: number, reason: string) => void;
   /** The log has reached the revision of this read. */
   readonly reached: (read: Read) => void;
+  readonly logger: Logger;
   readonly clock: Clock;
   readonly timers: Timers;
 }
@@ -132,6 +136,12 @@ export class Feed {
           : state.skipReason;
     const skips = reason !== undefined && head > log.revision;
     if (skips) this.#skipTo(head, reason);
+    const backlog = head - log.revision;
+    if (backlog > LARGE_BACKLOG.revisions && source.dbSize > LARGE_BACKLOG.dbSize) {
+      const text =
+        "reading a backlog; if its revisions are large, etcd delays its writes meanwhile";
+      this.#options.logger.log("warn", CALLER, text, { revisions: backlog });
+    }
     Object.assign(state, { skipReason: undefined }, skips && { stalledWatches: 0 });
     // The last revision is read again, to compare it. Old releases omit the deletes of a compacted one.
     const repeats = log.revision > oldest;

@@ -20,6 +20,8 @@ export const HEALTHY_LAG_MS = 15_000;
 export const RESPONSE_BYTES_MAX = 128 * MIB;
 /** Of events that wait for the TTLs of their leases. Beyond it, the watch is not read. */
 export const PENDING_BYTES_MAX = 4 * MIB;
+/** etcd reads a backlog once for each 1,000 revisions. No call tells its bytes, but the database's size bounds them. */
+export const LARGE_BACKLOG = { revisions: 1000, dbSize: 32 * MIB };
 /** After so many watches that have expired without delivering the next revision, it is skipped. */
 export const STALLED_WATCHES_MAX = 2;
 

@@ -160,7 +160,9 @@ export class Recording {
     const { clock, logger } = this.#options;
     const revisions = `${after + 1}-${this.log.revision}`;
     const text = "skipped revisions, so the archive has a gap; a new backup follows";
-    logger.log("warn", CALLER, text, { revisions, reason });
+    const advice =
+      "a gap can hide a restore or a loss of data: if the cluster has had one, copy the earlier backups before they expire";
+    logger.log("warn", CALLER, text, { revisions, reason, "next-step": advice });
     if (clock.monotonicMs() - this.#gaps.lastMs > CALM_MS) this.#gaps.snapshots = 0;
     this.#gaps.lastMs = clock.monotonicMs();
     this.#jobs.onRestored();

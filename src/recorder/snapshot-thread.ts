@@ -3,7 +3,8 @@
 // The thread that turns one snapshot of a member into a backup. It blocks on the disk, hashes and
 // encrypts, none of which may delay the watch.
 
-import { META_KEYS } from "../api/storage-schema.ts";
+import { GrpcCode } from "../api/rpc-errors.ts";
+import { AUTH_KEYS, META_KEYS } from "../api/storage-schema.ts";
 import { equalBytes } from "../base/bytes.ts";
 import { type DiskFile, UNSYNCED_BYTES_MAX } from "../base/contracts/disk.ts";
 import { FILE_MODE } from "../base/file-modes.ts";
@@ -32,8 +33,8 @@ const HASH_BYTES = 32;
 let file: DiskFile | undefined;
 let chunks: AsyncGenerator<BackupChunk> | undefined;
 
-/** Returns the snapshot's revision, which only the file knows. */
-async function download({ options, clusterId, timeoutMs, path }: Download): Promise<number> {
+/** Returns what only the file knows: its revision, and whether it has authentication enabled. */
+async function download({ options, clusterId, timeoutMs, path }: Download) {
   const disk = new NodeDisk();
   file = disk.open(path, "create", FILE_MODE);
   // The copy is not encrypted. Without a name, it does not outlast this thread, or a kill.
@@ -46,13 +47,19 @@ async function download({ options, clusterId, timeoutMs, path }: Download): Prom
     await receive(client, file, timeoutMs);
   } catch (cause) {
     if (!(cause instanceof RpcError)) throw cause;
+    const remedy =
+      cause.code === GrpcCode.deadlineExceeded
+        ? ". The link and the disk must carry 10 MB/s: run this command nearer to the member, or defragment the member"
+        : "";
     throw new Error(
-      `the snapshot, which may take ${timeoutMs} ms, failed: ${failureAdvice(cause)}`,
+      `the snapshot, which may take ${timeoutMs} ms, failed: ${failureAdvice(cause)}${remedy}`,
     );
   } finally {
     client.close();
   }
-  return readRevisions(new BoltReader(file)).current;
+  const reader = new BoltReader(file);
+  const isEnabled = reader.bucket("auth")?.get(AUTH_KEYS.enabled)?.[0] === 1;
+  return { revision: readRevisions(reader).current, isEnabled };
 }
 
 async function receive(client: Client, target: DiskFile, timeoutMs: number): Promise<void> {

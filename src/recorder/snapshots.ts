@@ -7,7 +7,7 @@ import { pause, type Timers } from "../base/contracts/timers.ts";
 import { siBytes } from "../base/si-bytes.ts";
 import { threadUrl } from "../base/thread-url.ts";
 import { snapshotTimeoutMs } from "../client/index.ts";
-import { reserveBytes } from "../core/archive/index.ts";
+import { hasAuthentication, reserveBytes, termAfter } from "../core/archive/index.ts";
 import { diskSpace } from "../platform/disk-space.ts";
 import { WorkerThread } from "../platform/worker-thread.ts";
 import type { BackupChunk, BackupSource } from "../server/backups/index.ts";
@@ -62,7 +62,13 @@ export class Snapshots {
       const { term } = log;
       log.trackPositions();
       const [timeoutMs, path] = [snapshotTimeoutMs(this.dbSize), join(directory, "download.db")];
-      const revision = await thread.call("download", { options, clusterId, timeoutMs, path });
+      const download = { options, clusterId, timeoutMs, path };
+      const { revision, isEnabled } = await thread.call("download", download);
+      // A restore reports the term's state as the file's, and the probe can miss a change.
+      if (isEnabled !== hasAuthentication(term)) {
+        if (log.term === term) log.raiseTerm(termAfter(term, { revision: undefined, isEnabled }));
+        throw new Error("authentication was enabled or disabled before the snapshot");
+      }
       const metadata = await this.#positionOf(revision);
       if (metadata.term !== term)
         throw new Error("users or roles have changed during the snapshot");

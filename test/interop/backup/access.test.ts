@@ -160,3 +160,32 @@ test("the command does not follow the current context to another cluster", async
   await one.start("--context=one");
   expect(one.log).not.toMatch(/Warning|new timeline/);
 });
+
+test("one endpoint of another cluster does not take over while the recorded one is down", async () => {
+  const [own, other] = [await RecordedCluster.create([ETCD]), await RecordedCluster.create([ETCD])];
+  await own.start();
+  await own.stop();
+  await own.cluster.kill(0, "SIGTERM");
+  own.connection = [`--endpoints=${own.cluster.endpoints},${other.cluster.endpoints}`];
+  own.begin();
+  await own.logged("which is another cluster");
+  expect((await own.health()).status).toBe(503);
+  await own.cluster.run(0);
+  await own.logged("recording the cluster's writes");
+  expect(own.log).not.toContain("new timeline");
+});
+
+test("without metrics, a backup notices that authentication has been disabled", LONG, async () => {
+  const args = [
+    `--listen-client-http-urls=http://127.0.0.1:${await freePort()}`,
+    "--bcrypt-cost=4",
+  ];
+  const recorded = await RecordedCluster.create([ETCD], { args });
+  for (const line of ["user add root:secret", "user grant-role root root", "auth enable"])
+    await recorded.ctl(...line.split(" "));
+  recorded.connection = [...recorded.connection, "--user=root:secret"];
+  await recorded.start("--backup-interval=2s");
+  await recorded.ctl("auth", "disable");
+  const restored = async () => (await recorded.restore("latest")).stderr;
+  await expect.poll(restored, POLL).toContain("with authentication disabled");
+});
