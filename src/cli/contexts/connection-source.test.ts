@@ -162,6 +162,7 @@ test("add never saves the default endpoint in place of a variable's, and works b
     code: 128,
     stderr: expect.stringContaining("ETCDCTL_ENDPOINTS, ETCDCTL_USER would be ignored"),
   });
+  expect((await add("--user u:v", { ETCDCTL_CONTEXT: "prod" })).code).toBe(128);
   const current = join(home, ".config/etcdx/current-context");
   rmSync(current);
   symlinkSync("missing", current);

@@ -69,7 +69,7 @@ export function withoutConnection(environment: Environment): Environment {
 }
 
 /** Whether a flag says which cluster is meant. An unset shell variable gives an empty path. */
-export function namesCluster({ values }: Call): boolean {
+function namesCluster({ values }: Call): boolean {
   return TARGETS.some((name) => values.changed(name) && values.get(name) !== "");
 }
 

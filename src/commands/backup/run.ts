@@ -41,10 +41,6 @@ export async function runBackup(call: Call): Promise<number> {
     const { onAttemptFailure: _, onWait: __, ...given } = options;
     const isNamed = call.values.changed(CONTEXT) || call.environment[variableName(CONTEXT)];
     const current = isNamed ? undefined : context;
-    if (current !== undefined)
-      call.terminal.error(
-        `Warning: this uses the current context, which can change; to keep this cluster, add --context ${current}\n`,
-      );
     const clientOptions = (): ClientOptions => {
       const tls = tlsOptions(call.values);
       return { ...given, ...(tls && { tls }), seeksLeader: false };
@@ -83,18 +79,34 @@ function printPlan({ terminal }: Call, source: Source, settings: Settings): void
  */
 function acceptor(call: Call, settings: Settings, logger: Logger, current: string | undefined) {
   let warned: string | undefined;
+  let unchecked = current;
   return (source: Source, recordedId: bigint | undefined): void => {
     const isNew = recordedId === undefined;
-    if (!isNew && recordedId !== source.clusterId && current !== undefined)
-      throw new CommandFailure(
-        ExitCode.error,
-        `${settings.dataDir} has the backups of cluster ${recordedId.toString(16)}, but the current context ${current} is another cluster: name the one to record with --context`,
-      );
+    if (unchecked !== undefined) checkCurrentContext(unchecked, source, recordedId, logger);
+    // The endpoints are fixed from now on, so another cluster there is a restored one.
+    unchecked = undefined;
     const warning = versionWarning(source);
     if (isNew) printPlan(call, source, settings);
     else if (warning !== undefined && warning !== warned) logger.log("warn", CALLER, warning);
     warned = warning;
   };
+}
+
+/** `context use` must not send a restarted command to another cluster. */
+function checkCurrentContext(
+  name: string,
+  source: Source,
+  recordedId: bigint | undefined,
+  logger: Logger,
+): void {
+  if (recordedId !== undefined && recordedId !== source.clusterId)
+    throw new CommandFailure(
+      ExitCode.error,
+      `--data-dir has the backups of cluster ${recordedId.toString(16)}, but the current context ${name} is another cluster: ` +
+        `name the earlier one with --context, or use another --data-dir. Only if you have restored that cluster at ${name}, add --context ${name}`,
+    );
+  const text = `this uses the current context, which can change; to keep this cluster, add --context ${name}`;
+  logger.log("warn", CALLER, text);
 }
 
 async function record(

@@ -31,7 +31,8 @@ export const grep = command({
   description:
     "Searches keys and values, also inside Kubernetes objects.\n\n" +
     "Prints KEY for a key that matches, and KEY:LINE for each line of a value that matches. The\n" +
-    "pattern is a regular expression, as for grep -E. Kubernetes objects are searched as YAML.\n\n" +
+    "pattern is a regular expression of JavaScript, with the classes of grep -E for ASCII. Kubernetes\n" +
+    "objects are searched as YAML.\n\n" +
     "Exit codes: 0 something was found, 1 nothing was found, 2 an error.",
   examples: [
     "grep nginx:1.26 /registry/deployments/",

@@ -10,7 +10,6 @@ import { commandDeadline, durationMs, openSession } from "../../../cli/connect.t
 import {
   CONNECTION_FLAGS,
   connectionVariables,
-  namesCluster,
   withoutConnection,
 } from "../../../cli/contexts/connection-source.ts";
 import { fieldText, oneName, shownContext } from "../../../cli/contexts/context-call.ts";
@@ -26,6 +25,7 @@ import {
   PATHS,
   type Settings,
 } from "../../../cli/flags/client-config.ts";
+import { variableName } from "../../../cli/flags/environment.ts";
 import { boolFlag, textFlag } from "../../../cli/flags/flag.ts";
 import { Records } from "../../../cli/keys/records.ts";
 import { Client, type ClientOptions, RpcError } from "../../../client/index.ts";
@@ -68,13 +68,16 @@ async function run(call: Call): Promise<number> {
     applySettings(values, platformSettings(from, values.text("dir")), from);
   } else if (values.changed("dir")) throw badArguments("--dir needs --from");
   const hasFlags = CONNECTION_FLAGS.some((flag) => values.changed(flag));
-  const variables = connectionVariables(call.environment);
-  if (hasFlags && !namesCluster(call) && variables.length > 0)
-    throw badArguments(
-      `with connection flags, ${variables.join(", ")} would be ignored: add --endpoints, or use only variables`,
-    );
   const environment = hasFlags ? withoutConnection(call.environment) : call.environment;
   const session = await openSession({ ...call, environment }, { ignoresCurrentContext: true });
+  const ignored = [
+    ...(hasFlags ? connectionVariables(call.environment) : []),
+    ...(call.environment[variableName(CONTEXT)] ? [variableName(CONTEXT)] : []),
+  ];
+  if (ignored.length > 0 && !values.changed("endpoints") && !values.changed("discovery-srv"))
+    throw badArguments(
+      `${ignored.join(", ")} would be ignored, and the context would have the default endpoint: add --endpoints`,
+    );
   const records = await Records.open(call, session.format);
   const settings = settingsOf(call, session.options);
   if (values.bool("check")) await checkConnection(call, session.options);
