@@ -236,9 +236,10 @@ function tell(
   }
 }
 
-/** How often the snapshot is read; in etcd's format a bump edits the copy in a second pass. */
+/** How often the snapshot is read: a bump searches it for earlier ones, and in etcd's format then edits the copy. */
 function passesOf({ format, bumpRevision }: RestoreJob): number {
-  return format === "go" && bumpRevision > 0 ? 2 : 1;
+  if (bumpRevision === 0) return 1;
+  return format === "go" ? 3 : 2;
 }
 
 function restoreOptions(job: RestoreJob, founding: Founding): RestoreOptions {

@@ -6,7 +6,7 @@ import { DIRECTORY_MODE } from "../../../base/file-modes.ts";
 import { type ImportDependencies, importRows } from "../../../convert/index.ts";
 import { openLmdbBackend } from "../../../core/backend/index.ts";
 import { BoltError } from "../../../core/bolt/index.ts";
-import { EtcdDbError } from "../../../core/etcd-db/index.ts";
+import { EtcdDbError, unfinishedBumpEdits } from "../../../core/etcd-db/index.ts";
 import { databaseFileName } from "../../../core/snap/index.ts";
 import { Wal } from "../../../core/wal/index.ts";
 import { rescue } from "../check-position.ts";
@@ -51,7 +51,8 @@ export async function importDatabase(
     await dependencies.checkPeers?.(oldPeers);
     disk.makeDirectory(importing, DIRECTORY_MODE);
     const boundary = { consistentIndex, term: term === 0 ? termAt(log, consistentIndex) : term };
-    const options = { boundary, withMembership: database.hasMembership };
+    const edits = unfinishedBumpEdits(database.reader);
+    const options = { boundary, withMembership: database.hasMembership, edits };
     const rows = await importRows(disk, importing, database.reader, options, dependencies);
     await completeMembership(disk, paths, importing, database, log);
     const tookMs = Math.round(clock.monotonicMs() - startMs);
