@@ -25,7 +25,7 @@ import {
 } from "./result.ts";
 import { type SpaceQuota, spaceCost } from "./space.ts";
 import { executeTxn } from "./txn.ts";
-import { deletesRange, putsOf } from "./txn-contents.ts";
+import { mayOutgrowItsSize } from "./txn-contents.ts";
 import { checkPut, executeDeleteRange, executePut } from "./write.ts";
 
 export interface ApplierOptions {
@@ -136,11 +136,8 @@ export class Applier {
         return request.deleteRange.rangeEnd.length === 0;
       case "leaseRevoke":
         return this.#store.sizeOfLease(request.id).keys <= this.#keysPerStep;
-      case "txn": {
-        const { txn } = request;
-        const copiesValues = putsOf(txn).some(({ ignoreValue }) => ignoreValue);
-        return !copiesValues && !deletesRange(txn);
-      }
+      case "txn":
+        return !mayOutgrowItsSize(request.txn);
       default:
         return true;
     }

@@ -70,4 +70,4 @@ export {
   readsManyKeys,
   takenOperations,
 } from "./txn.ts";
-export { deletesRange, operationsIn, putsOf } from "./txn-contents.ts";
+export { mayOutgrowItsSize, operationsIn, putsOf } from "./txn-contents.ts";

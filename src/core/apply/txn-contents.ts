@@ -34,7 +34,10 @@ export function putsOf(txn: TxnRequest): PutRequest[] {
   return operationsIn(txn).flatMap(({ requestPut }) => requestPut ?? []);
 }
 
-/** Whether either branch, at any depth, deletes a range of keys. */
-export function deletesRange(txn: TxnRequest): boolean {
-  return operationsIn(txn).some(({ requestDeleteRange }) => requestDeleteRange?.rangeEnd.length);
+/** Whether either branch, at any depth, deletes a range or copies a value, and so can change far more than its own bytes. */
+export function mayOutgrowItsSize(txn: TxnRequest): boolean {
+  return operationsIn(txn).some(
+    ({ requestDeleteRange, requestPut }) =>
+      requestDeleteRange?.rangeEnd.length || requestPut?.ignoreValue,
+  );
 }

@@ -30,6 +30,7 @@
  * (`core/mvcc/watch`), and when to run `compactStep` and the steps of a hash (the shell).
  */
 
+export { bytesForDeletes, bytesForValues } from "./change-memory.ts";
 export type { StoredEvent } from "./event.ts";
 export type { StoredHash } from "./hash.ts";
 export { hashAtRest, type RowsAtRest } from "./hash-at-rest.ts";

@@ -18,6 +18,7 @@ import type { Cleanup } from "./cleanup.ts";
 import { buildEngines, type EngineObserver, type Engines } from "./engines.ts";
 import { alarmLog } from "./logs/alarm-log.ts";
 import { authLog } from "./logs/auth-log.ts";
+import { largeChangeLog } from "./logs/large-change-log.ts";
 import { logMemory } from "./logs/memory-log.ts";
 import { mixedClusterLog } from "./logs/mixed-cluster-log.ts";
 import { raftLog } from "./logs/raft-log.ts";
@@ -87,6 +88,7 @@ export function buildBase(opened: Opened): MemberBase {
   const engines = buildEngines(opened, {
     leaseGranted: leases.granted,
     alarmChanged: alarmLog(logger),
+    largeChange: largeChangeLog(logger),
     authChanged: authLog(logger),
     applied: (request, result, tookMs) => {
       for (const listener of applyListeners) listener(request, result, tookMs);

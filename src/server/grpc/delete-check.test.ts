@@ -142,3 +142,48 @@ test("a lease takes as many keys as can be deleted at once, and its keys stay wr
   expect(refusal(put(two))).toContain("has 3055 keys");
   expect([refusal(put(old)), refusal(put(two, 8n))]).toEqual([undefined, undefined]);
 });
+
+test("long keys count also after many short ones", async () => {
+  expect(await outcome(storeOf([...keys(0, 1000, 10), ...keys(1000, 1000, 300)]))).toContain(
+    "deleting 2000 keys",
+  );
+});
+
+test("the values that a transaction copies count three times, and the store reports them once", async () => {
+  const reports: number[][] = [];
+  const largeChange = {
+    bytesMax: BYTES_MAX,
+    report: (...facts: number[]) => void reports.push(facts),
+  };
+  const store = new MvccStore(openMemoryBackend(), { largeChange });
+  const names = keys(0, 10, 10).map((key) => Buffer.from(key));
+  for (const count of [7, 10]) {
+    const txn = store.write();
+    for (const key of names.slice(0, count)) txn.put(key, Buffer.alloc(100_000), 0n);
+    txn.end();
+  }
+  expect(reports).toEqual([[3, 7]]);
+  const copying = (count: number) => {
+    const success = names
+      .slice(0, count)
+      .map((key) => ({ requestPut: { key, ignoreValue: true } }));
+    const txn = TxnRequest.decode(TxnRequest.encode({ success: [{ requestTxn: { success } }] }));
+    return outcomeOf(checkOf(store), { kind: "txn", txn });
+  };
+  expect(await copying(7)).toBe("proposed");
+  expect(await copying(8)).toMatch(/copies values with ignore_value, and needs about 3 MiB/);
+});
+
+test("the store reports a large delete before it has ended", () => {
+  const reports: number[] = [];
+  const largeChange = {
+    bytesMax: 4800,
+    report: (_: number, changes: number) => void reports.push(changes),
+  };
+  const store = new MvccStore(openMemoryBackend(), { largeChange });
+  const txn = store.write();
+  for (const key of keys(0, 50, 20)) txn.put(Buffer.from(key), Buffer.of(), 0n);
+  txn.end();
+  store.write().deleteRange(Buffer.from("a/"), Buffer.from("a0"));
+  expect(reports).toEqual([11]);
+});

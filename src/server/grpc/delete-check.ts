@@ -9,26 +9,21 @@ import {
 import { GrpcCode, type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
 import type { Steps } from "../../base/steps.ts";
 import {
-  deletesRange,
+  mayOutgrowItsSize,
   putsOf,
   type Request,
   SlicedRange,
   takenOperations,
 } from "../../core/apply/index.ts";
-import { KvView, type MvccStore } from "../../core/mvcc/index.ts";
+import { bytesForDeletes, bytesForValues, KvView, type MvccStore } from "../../core/mvcc/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
 import type { ReplicaHandle, Slices } from "../replica/index.ts";
 import type { Access } from "./auth/access.ts";
 import { refusalStatus } from "./error-status.ts";
 import { refuse } from "./service.ts";
 
-/** Measured memory per deleted key until its entry is committed: this, and copies of the key. */
-const BYTES_PER_KEY = 340;
-const KEY_COPIES = 7;
 /** A key with a lease has one more row, and needs this much more. */
 const LEASED_EXTRA = 0.5;
-/** So many keys at the start of a range stand for the length of all. */
-const SAMPLED_KEYS = 1000;
 const ROWS_PER_STEP = 1000;
 /** A delete that needs more than this share of the limit waits until the previous one is on disk. */
 const WAITING_SHARE = 1 / 4;
@@ -50,13 +45,11 @@ export interface DeleteCheckOptions {
 }
 
 /** `keyBytes`: of all keys together. */
-const bytesFor = (keys: number, keyBytes: number): number =>
-  keys * BYTES_PER_KEY + KEY_COPIES * keyBytes;
 export const bytesForLeased = (keys: number, keyBytes: number): number =>
-  (1 + LEASED_EXTRA) * bytesFor(keys, keyBytes);
+  (1 + LEASED_EXTRA) * bytesForDeletes(keys, keyBytes);
 
 /**
- * Rejects deletes whose changes cannot fit in memory, and puts that would make the revoke of their
+ * Rejects deletes and copies of values (`ignore_value`) that cannot fit in memory, and puts that would make the revoke of their
  * lease such a delete. Once proposed, it would kill every member, and again on replay. The size is
  * an estimate from the current state and this member's limit. A request is proposed unchanged or
  * not at all, because an entry must have the same effect on every version of etcd.
@@ -73,7 +66,7 @@ export class DeleteCheck {
     if (request.kind !== "deleteRange" && request.kind !== "txn") return false;
     if (this.#fitsEverything) return false;
     return request.kind === "txn"
-      ? deletesRange(request.txn)
+      ? mayOutgrowItsSize(request.txn)
       : request.deleteRange.rangeEnd.length > 0;
   }
 
@@ -164,26 +157,31 @@ export class DeleteCheck {
 
   *#ofOperations(operations: readonly RequestOp[]): Steps<Size> {
     const { store } = this.#options;
-    let sum = NOTHING;
-    for (const { requestDeleteRange, requestTxn } of operations) {
+    let [keys, deleteBytes, copyBytes] = [0, 0, 0];
+    for (const { requestDeleteRange, requestTxn, requestPut } of operations) {
       let size = NOTHING;
       if (requestDeleteRange !== undefined) size = yield* this.#ofRange(requestDeleteRange);
       else if (requestTxn !== undefined) size = yield* this.#ofLargerBranch(requestTxn);
+      else if (requestPut?.ignoreValue) {
+        copyBytes += bytesForValues(store.head(requestPut.key)?.valueBytes ?? 0);
+        yield;
+      }
+      copyBytes += size.copyBytes;
       if (size.keys === 0) continue;
       // Ranges may overlap, but no key is deleted twice.
-      const keys = Math.min(sum.keys + size.keys, Math.max(store.keyCount, size.keys));
-      sum = { keys, bytes: ((sum.bytes + size.bytes) * keys) / (sum.keys + size.keys) };
+      const distinct = Math.min(keys + size.keys, Math.max(store.keyCount, size.keys));
+      deleteBytes = ((deleteBytes + size.bytes - size.copyBytes) * distinct) / (keys + size.keys);
+      keys = distinct;
     }
-    return sum;
+    return { keys, bytes: deleteBytes + copyBytes, copyBytes };
   }
 
   *#ofRange({ key, rangeEnd }: DeleteRangeRequest): Steps<Size> {
     if (rangeEnd.length === 0) return NOTHING;
-    const request = RangeRequest.create({ key, rangeEnd, limit: SAMPLED_KEYS, keysOnly: true });
-    const sample = { keys: 0, bytes: 0 };
+    const request = RangeRequest.create({ key, rangeEnd, keysOnly: true });
+    let keyBytes = 0;
     const pair = (buffer: Uint8Array, start: number, end: number): void => {
-      sample.keys++;
-      sample.bytes += new KvView(buffer, start, end).key.length;
+      keyBytes += new KvView(buffer, start, end).key.length;
     };
     const range = new SlicedRange(this.#options.store, request, { begin: () => {}, pair });
     try {
@@ -197,17 +195,20 @@ export class DeleteCheck {
     const { count } = range.result;
     if (count === 0) return NOTHING;
     const leased = Math.min(this.#options.store.leasedKeyCount / count, 1);
-    const bytes = bytesFor(count, (count * sample.bytes) / sample.keys);
-    return { keys: count, bytes: bytes * (1 + leased * LEASED_EXTRA) };
+    const bytes = bytesForDeletes(count, keyBytes) * (1 + leased * LEASED_EXTRA);
+    return { keys: count, bytes, copyBytes: 0 };
   }
 }
 
 interface Size {
+  /** The deleted keys. */
   readonly keys: number;
   readonly bytes: number;
+  /** The part of `bytes` that is for copied values. */
+  readonly copyBytes: number;
 }
 
-const NOTHING: Size = { keys: 0, bytes: 0 };
+const NOTHING: Size = { keys: 0, bytes: 0, copyBytes: 0 };
 
 const mebibytes = (count: number): string => `${Math.ceil(count / 2 ** 20)} MiB`;
 
@@ -221,7 +222,15 @@ function leaseTooLarge(lease: bigint, keys: number, bytesMax: number): RpcError 
   };
 }
 
-function tooLarge({ keys, bytes }: Size, bytesMax: number): RpcError {
+function tooLarge({ keys, bytes, copyBytes }: Size, bytesMax: number): RpcError {
+  if (copyBytes > bytes / 2) {
+    return {
+      code: GrpcCode.resourceExhausted,
+      message:
+        `etcdx: this transaction copies values with ignore_value, and needs about ${mebibytes(bytes)} of memory; ` +
+        `the limit is ${mebibytes(bytesMax)} (see --memory-limit): nothing was written; put fewer keys per request`,
+    };
+  }
   return {
     code: GrpcCode.resourceExhausted,
     message:
