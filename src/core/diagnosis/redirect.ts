@@ -11,6 +11,7 @@ const CAUSES = new Map([
   ["isolated", "it reaches neither a leader nor a quorum"],
   ["unreachable", "the leader does not receive its messages"],
   ["lagging", "it is far behind the leader"],
+  ["compacting", "it is at its quota until its compaction has caught up"],
 ]);
 const CHECKS_OF_CAUSES = ["disks", "links", "lag"];
 

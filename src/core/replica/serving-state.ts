@@ -22,6 +22,8 @@ export const REDIRECT_REASONS = {
   isolated: "it reaches neither a leader nor a quorum",
   unreachable: "the leader does not receive its messages",
   lagging: "it is far behind the leader",
+  /** The server decides this one, and only for writes. */
+  compacting: "it is at its quota until its compaction has caught up",
 } as const;
 
 export type RedirectReason = keyof typeof REDIRECT_REASONS;

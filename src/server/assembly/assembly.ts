@@ -36,8 +36,14 @@ export function assemble(
   const base = buildBase(opened);
   const { config, paths, state, engines, member, storage, metrics, clock, logger, cleanup } = base;
   const { loop, diskStall } = member;
-  const health = new MemberHealth(loop, state.membership, storage, engines.alarms, diskStall, () =>
-    member.whenStored(config.requestTimeoutMs),
+  const health = new MemberHealth(
+    loop,
+    state.membership,
+    storage,
+    engines.alarms,
+    diskStall,
+    member.quotaGate,
+    () => member.whenStored(config.requestTimeoutMs),
   );
   const logins = buildLogins(base);
   const auditor = buildAuditor(base, logins);

@@ -6,9 +6,10 @@ import type { AlarmSet } from "../../core/alarm/index.ts";
 import { executeRange } from "../../core/apply/index.ts";
 import { unlessUnreadable } from "../../core/backend/index.ts";
 import type { ClusterMembership } from "../../core/membership/index.ts";
+import { REDIRECT_REASONS } from "../../core/replica/index.ts";
 import { refusalStatus, type Storage } from "../grpc/index.ts";
 import type { AlarmName, HealthSource, ServerVersions } from "../http/index.ts";
-import type { DiskStall, ReplicaLoop } from "../replica/index.ts";
+import type { DiskStall, QuotaGate, ReplicaLoop } from "../replica/index.ts";
 
 /** The request of a probe: one key, as in etcd. */
 const PROBE = RangeRequest.create({ key: Uint8Array.of(0), limit: 1, keysOnly: true });
@@ -23,6 +24,7 @@ export class MemberHealth implements HealthSource {
   readonly #storage: Storage;
   readonly #alarms: AlarmSet;
   readonly #diskStall: DiskStall;
+  readonly #quotaGate: Pick<QuotaGate, "isBehindOthers">;
   readonly #whenStored: () => Promise<boolean>;
 
   constructor(
@@ -31,6 +33,7 @@ export class MemberHealth implements HealthSource {
     storage: Storage,
     alarms: AlarmSet,
     diskStall: DiskStall,
+    quotaGate: Pick<QuotaGate, "isBehindOthers">,
     whenStored: () => Promise<boolean>,
   ) {
     this.#replica = replica;
@@ -38,6 +41,7 @@ export class MemberHealth implements HealthSource {
     this.#storage = storage;
     this.#alarms = alarms;
     this.#diskStall = diskStall;
+    this.#quotaGate = quotaGate;
     this.#whenStored = whenStored;
   }
 
@@ -51,6 +55,11 @@ export class MemberHealth implements HealthSource {
 
   get leaderKnown(): boolean {
     return this.#replica.expectsLeader;
+  }
+
+  get writeProblem(): string | undefined {
+    if (!this.#quotaGate.isBehindOthers) return undefined;
+    return `this member rejects writes, because ${REDIRECT_REASONS.compacting}`;
   }
 
   get versions(): ServerVersions {

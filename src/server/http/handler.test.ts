@@ -27,6 +27,7 @@ class FakeSource implements HealthSource {
     cluster: "3.7.0" as string | undefined,
     storage: "3.7.0" as string | undefined,
   };
+  writeProblem: string | undefined;
   localError: string | undefined;
   quorumError: string | undefined;
   readonly reads: string[] = [];
@@ -176,6 +177,15 @@ test("S-462, S-463 a member that lost its quorum is alive but not ready", async 
   const answer = await ask("/readyz");
   expect(answer.status).toBe(503);
   expect(answer.body).toContain("[-]linearizable_read failed: etcdserver: request timed out\n");
+});
+
+test("a member that rejects writes which others accept is not ready, but alive and healthy", async () => {
+  source.writeProblem = "it is at its quota";
+  expect((await ask("/readyz")).body).toContain(
+    "[-]linearizable_read failed: it is at its quota\n",
+  );
+  for (const path of ["/livez", "/health", "/health?serializable=true"])
+    expect((await ask(path)).status).toBe(200);
 });
 
 test("a learner is not ready", async () => {

@@ -9,6 +9,8 @@ export interface HealthSource {
   readonly isLearner: boolean;
   /** Active alarms of the whole cluster, in the order they are reported. */
   readonly alarms: readonly AlarmName[];
+  /** Why writes should go to another member, although reads work here. Only readiness depends on it. */
+  readonly writeProblem?: string | undefined;
   readonly versions: ServerVersions;
   /**
    * Reads one key from the local store, ignoring permissions. Rejects with etcd's error message,

@@ -60,7 +60,13 @@ function readinessChecks(source: HealthSource): Checks {
       },
     ],
     ["serializable_read", () => source.serializableRead()],
-    ["linearizable_read", () => source.linearizableRead()],
+    [
+      "linearizable_read",
+      async () => {
+        if (source.writeProblem !== undefined) throw new Error(source.writeProblem);
+        await source.linearizableRead();
+      },
+    ],
     [
       "non_learner",
       async () => {

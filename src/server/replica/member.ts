@@ -16,7 +16,7 @@ import {
 } from "../../core/backend/index.ts";
 import type { ClusterMembership } from "../../core/membership/index.ts";
 import { EntryType, type MemoryStorage, type Snapshot } from "../../core/raft/index.ts";
-import { type AppendEffect, WAL_BATCH_BYTES } from "../../core/replica/index.ts";
+import { type AppendEffect, REDIRECT_REASONS, WAL_BATCH_BYTES } from "../../core/replica/index.ts";
 import type { Wal } from "../../core/wal/index.ts";
 import type { BackendTuning } from "../config/index.ts";
 import type { BackendQuota } from "./backend-quota.ts";
@@ -167,6 +167,15 @@ export class Member {
       isCompacting,
       whenCompacted: (done) => this.#compaction.whenDone(done),
       writtenBytes: () => writtenCost(store.counters),
+      rejecting: () =>
+        logger.log(
+          "warn",
+          CALLER,
+          `this member rejects writes, because ${REDIRECT_REASONS.compacting}`,
+          {
+            fix: "check its disk and CPU limit, --compaction-batch-limit and --compaction-sleep-interval, or raise its quota",
+          },
+        ),
       clock,
     });
     this.#snapshots = new SnapshotWork(

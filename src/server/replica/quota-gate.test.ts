@@ -23,6 +23,7 @@ function full(isCompacting: boolean) {
     isCompacting: () => state.isCompacting,
     whenCompacted: (done) => compacted.push(done),
     writtenBytes: () => state.writtenBytes,
+    rejecting: () => void outcomes.push("warning"),
     clock: { monotonicMs: () => state.nowMs },
   });
   const outcomes: string[] = [];
@@ -133,4 +134,24 @@ test("an alarm from before the start also rejects writes before they are propose
   Object.assign(state, { dataBytes: 0, isActive: true });
   gate.reportDisk(false);
   expect(gate.admits(1)).toBe(false);
+});
+
+test("a member that rejects writes is behind only while the writes of others arrive", () => {
+  const { state, gate, outcomes, write } = full(true);
+  const after = (ms: number, step = () => {}): boolean => {
+    state.nowMs += ms;
+    step();
+    gate.check();
+    return gate.isBehindOthers;
+  };
+  const othersWrite = (): void => gate.exceeded();
+  write(1);
+  write(2);
+  expect([after(100, othersWrite), after(QUOTA_WAIT_MS_MAX)]).toEqual([false, false]);
+  expect(outcomes).toEqual(["warning", "1 busy", "2 busy"]);
+  // The first entry may be one that this member has admitted itself.
+  expect([after(10, othersWrite), after(2000, othersWrite)]).toEqual([false, true]);
+  expect([after(QUOTA_WAIT_MS_MAX), after(0, othersWrite)]).toEqual([false, true]);
+  state.dataBytes -= 100;
+  expect(after(0)).toBe(false);
 });

@@ -30,8 +30,13 @@ export interface QuotaGateDependencies {
   readonly whenCompacted: (done: () => void) => void;
   /** A generous estimate of the bytes that all writes so far have added. */
   readonly writtenBytes: () => number;
+  /** A write has failed as `busy`, and it is the first since the member last had room. */
+  readonly rejecting: () => void;
   readonly clock: Pick<Clock, "monotonicMs">;
 }
+
+/** An entry that is applied this long after the member last admitted a write has come from another member. */
+const OWN_WRITE_MS = 1000;
 
 /**
  * Decides what happens at the quota. While a compaction is removing rows, writes wait in their order
@@ -47,6 +52,8 @@ export class QuotaGate {
   /** Whether the disk was full while the member's current alarm has been active. It may have been before a restart. */
   #wasDiskFull = true;
   #isDiskLow = false;
+  /** Since the first `busy` outcome; undefined while the member has room, or a compaction cannot make any. */
+  #rejecting: { readonly sinceMs: number; othersWroteMs: number } | undefined;
 
   constructor(dependencies: QuotaGateDependencies) {
     this.#dependencies = dependencies;
@@ -54,6 +61,17 @@ export class QuotaGate {
 
   get waitingWrites(): number {
     return this.#waiting.length;
+  }
+
+  /**
+   * Whether this member rejects writes while another one accepts them. The evidence is that their entries
+   * arrive. If all members wait for their compactions, none arrive, and clients have no better member.
+   */
+  get isBehindOthers(): boolean {
+    if (this.#rejecting === undefined) return false;
+    return (
+      this.#dependencies.clock.monotonicMs() - this.#rejecting.othersWroteMs < QUOTA_WAIT_MS_MAX
+    );
   }
 
   /** Whether a request of this cost in bytes may be proposed now. If not, call `wait`. */
@@ -82,6 +100,7 @@ export class QuotaGate {
   wait(cost: number, done: WaitingWrite["done"]): void {
     const { length } = this.#waiting;
     if (length >= QUOTA_WAIT_WRITES_MAX || this.#waitingBytes >= QUOTA_WAIT_BYTES_MAX) {
+      this.#reject();
       return done("busy");
     }
     const untilMs = this.#dependencies.clock.monotonicMs() + QUOTA_WAIT_MS_MAX;
@@ -94,6 +113,9 @@ export class QuotaGate {
   exceeded(): void {
     if (!this.#mayGetRoom) return this.#dependencies.alarm.raise();
     this.#isExceeded = true;
+    const nowMs = this.#dependencies.clock.monotonicMs();
+    if (this.#rejecting !== undefined && nowMs - this.#rejecting.sinceMs >= OWN_WRITE_MS)
+      this.#rejecting.othersWroteMs = nowMs;
     if (!this.#isMeasuring) this.#measureUncompacted();
   }
 
@@ -117,15 +139,28 @@ export class QuotaGate {
   /** Call it after each iteration. */
   check(): void {
     if (this.#isExceeded) this.#checkExcess();
+    if (this.#rejecting !== undefined && !this.#waitsForRoom) this.#rejecting = undefined;
     for (let write = this.#waiting.first; write !== undefined; write = this.#waiting.first) {
       const outcome = this.#outcomeOf(write);
       if (outcome === undefined) return;
       const { cost, done } = write;
       this.#waiting.shift();
       this.#waitingBytes -= cost;
+      if (outcome === "busy") this.#reject();
       if (outcome === "noSpace") this.#dependencies.alarm.raise(() => done(outcome));
       else done(outcome);
     }
+  }
+
+  #reject(): void {
+    if (this.#rejecting !== undefined || !this.#waitsForRoom) return;
+    const sinceMs = this.#dependencies.clock.monotonicMs();
+    this.#rejecting = { sinceMs, othersWroteMs: Number.NEGATIVE_INFINITY };
+    this.#dependencies.rejecting();
+  }
+
+  get #waitsForRoom(): boolean {
+    return !this.#dependencies.quota.hasRoomFor(1) && this.#mayGetRoom;
   }
 
   #checkExcess(): void {

@@ -25,7 +25,10 @@ function stall({ world }: Cluster, machine: Machine, eachMs = 8000): void {
   machine.stallEndMs = world.schedule.nowMs + 8000;
 }
 
-const FAULTS: Record<RedirectReason, (cluster: Cluster, machine: Machine) => unknown> = {
+/** The simulator has no quota. */
+type SimulatedReason = Exclude<RedirectReason, "compacting">;
+
+const FAULTS: Record<SimulatedReason, (cluster: Cluster, machine: Machine) => unknown> = {
   stalled: stall,
   isolated: (cluster, machine) => cluster.cut(machine),
   unreachable: (cluster, { id }) => cluster.keep(({ from }) => from === id),

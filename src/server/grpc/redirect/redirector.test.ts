@@ -55,6 +55,7 @@ function member() {
   };
   const redirector = new Redirector({
     loop,
+    servingState: () => loop.servingState,
     electionTimeoutMs: 1000,
     redirected() {},
     clock: timers.clock,
