@@ -31,7 +31,7 @@ Without PART, the first three run.
   --baseline S   faults: also compares the subject with this server, such as the last release; only printed
   --only a,b     rows by name; a * stands for any text, as in 'list-*'
   --list         prints the rows; those in parentheses run only with --only
-  --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does, without redirects.
+  --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does, without redirects and early apply.
                  pairs: only with those, not also with the defaults
   --starts N     how often new servers are measured; a ratio needs 3 (4; curve and distant 3; day and most scenarios 1).
                  faults: the runs of each row, whose medians count (1; published rows of the README at least 3)

@@ -11,7 +11,7 @@ rejoin: true
 # A member that cannot serve sends Go clients, such as kube-apiserver, to their other endpoints.
 redirect-clients: true
 # A member serves what a quorum has stored, also while its own disk is slow or stalled.
-# early-apply: true
+early-apply: true
 # One member saves a backup each hour. Here they share the data volume: older ones are deleted early to
 # keep space for the store, and all are lost with the disk. Upload them, or use another volume and add it
 # to ReadWritePaths= in the unit.

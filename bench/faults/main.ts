@@ -30,8 +30,8 @@ const EARLY_APPLY = "--early-apply";
 /** With fewer, two clusters of etcdx saturate the CPUs, and the rows measure that. */
 const CPUS_PER_CLUSTER = 2;
 
-/** They replace the harness's two client threads, and the shipped redirects, which have their own rows. */
-const DEFAULTS = { "--client-threads": "-1", [REDIRECT]: "false" };
+/** They replace the harness's two client threads, and the shipped flags that have their own rows. */
+const DEFAULTS = { "--client-threads": "-1", [REDIRECT]: "false", [EARLY_APPLY]: "false" };
 
 function configured(command: ServerCommand): ServerCommand {
   const flags = Object.entries(DEFAULTS)

@@ -71,7 +71,7 @@ rejoin: true
 # A member that cannot serve sends Go clients, such as kube-apiserver, to their other endpoints.
 redirect-clients: true
 # A member serves what a quorum has stored, also while its own disk is slow or stalled.
-# early-apply: true
+early-apply: true
 # One member saves a backup each hour. Backups on the data volume are lost with it: upload them, or
 # use another volume and add it to ReadWritePaths= in the unit.
 backup-dir: ${data("backups")}
