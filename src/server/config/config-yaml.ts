@@ -46,12 +46,19 @@ const binary: ScalarTag = {
   },
 };
 
-/** The package's patterns for numbers also match texts such as `e1`, `.` and `0x_`, which are strings for etcd. */
+/** The package's patterns for numbers also match texts such as `e1`, `.` and `0x_`, which are strings for etcd. So is `3e81042`, which is too large for a float. */
 function withDigit(tag: Tags[number]): Tags[number] {
   if (typeof tag === "string" || tag.collection || !tag.test || !/:(int|float)$/.test(tag.tag))
     return tag;
   const noNumber = String.raw`^(?![-+]?(?:[._]*(?:[eE]|$)|0[xb]_*$)|\._|\..*_(?!\d))`;
-  return { ...tag, test: new RegExp(`${noNumber}(?:${tag.test.source})`) };
+  const resolve: ScalarTag["resolve"] = (text, ...more) => {
+    const resolved = tag.resolve(text, ...more);
+    const value = isScalar(resolved) ? resolved.value : resolved;
+    return typeof value === "number" && !Number.isFinite(value) && /\d/.test(text)
+      ? text
+      : resolved;
+  };
+  return { ...tag, resolve, test: new RegExp(`${noNumber}(?:${tag.test.source})`) };
 }
 
 /** Reads YAML, of which JSON is a part, in UTF-8, or in UTF-16 where a byte order mark says so. */
