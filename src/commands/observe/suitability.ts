@@ -38,7 +38,6 @@ const SIGNS: readonly Sign[] = [
   },
   {
     text: "Cluster API, which removes members that it does not know",
-    prefixes: ["/registry/controlplane.cluster.x-k8s.io/"],
     member: /-control-plane-[a-z\d]{5} /,
   },
   {
