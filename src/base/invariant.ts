@@ -18,3 +18,9 @@ export function invariant(condition: unknown, message: string | (() => string)):
 export function unreachable(value: never): never {
   throw new InvariantError(`unreachable: ${String(value)}`);
 }
+
+/**
+ * Invariants that are costly to check, or that no proof backs, must not stop a member in production. The test
+ * suites turn them on with ETCDX_TEST_INVARIANTS=1, and the simulator sets this field.
+ */
+export const testInvariants = { areChecked: process.env["ETCDX_TEST_INVARIANTS"] === "1" };

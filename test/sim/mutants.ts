@@ -52,20 +52,24 @@ async function runChild(name: string): Promise<void> {
   const { figureEight } = await load("figure-eight.ts");
   const { lateRevoke } = await load("late-revoke.ts");
   const { lateRenewal } = await load("late-renewal.ts");
+  const { simulate } = await load("world.ts");
+  const { invariant } = mutation;
+  // An assertion in the product must not hide that the simulator's own checks would miss a bug.
+  (await load("../../src/base/invariant.ts")).testInvariants.areChecked = invariant !== undefined;
   const told = await figureEight()
     .then(lateRevoke)
     .then(lateRenewal)
     .catch((error: unknown) => error);
-  if (told instanceof Error && "check" in told) {
-    console.log(JSON.stringify({ seeds: 0, check: told.check, seed: 0 }));
+  if (told instanceof Error && "check" in told && told.message.includes(invariant ?? "")) {
+    console.log(JSON.stringify({ seeds: 0, check: invariant ?? told.check, seed: 0 }));
     return;
   }
-  const { simulate } = await load("world.ts");
   const tuning = { earlyApplyChance: mutation.needsEarlyApply ? 100 : 0 };
   for (let seed = 1; seed <= Number(values.seeds); seed++) {
     const { failure, side } = await simulate({ seed, tuning });
-    if (failure === undefined || side === "beyond") continue;
-    console.log(JSON.stringify({ seeds: seed, check: failure.check, seed }));
+    if (failure === undefined || side === "beyond" || !failure.message.includes(invariant ?? ""))
+      continue;
+    console.log(JSON.stringify({ seeds: seed, check: invariant ?? failure.check, seed }));
     return;
   }
   console.log("null");

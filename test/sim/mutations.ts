@@ -12,6 +12,8 @@ export interface Mutation {
   readonly name: string;
   /** All members run with `--early-apply`; otherwise none does. */
   readonly needsEarlyApply?: true;
+  /** The text of the assertion that must fail. Without it, the simulator's own checks must detect the bug. */
+  readonly invariant?: string;
   readonly edits: readonly Edit[];
 }
 
@@ -495,6 +497,100 @@ export const MUTATIONS: readonly Mutation[] = [
         "    let hasTime = true;",
         "    let hasTime = true;\n    this.#askReadIndex();",
       ),
+    ],
+  },
+  {
+    name: "assertion: acknowledge without waiting for the WAL",
+    invariant: "an acknowledgement waits for the WAL",
+    edits: [
+      raft(
+        "raft.ts",
+        "if (claimsUnstored || AFTER_APPEND_TYPES.has(type)) {",
+        "if (claimsUnstored || (AFTER_APPEND_TYPES.has(type) && message.to === this.id)) {",
+      ),
+    ],
+  },
+  {
+    name: "assertion: leave the consistent index behind",
+    invariant: "the consistent index moves with each entry",
+    edits: [
+      replica(
+        "entry-applier.ts",
+        "this.#options.backend.setConsistentIndex(entry.index, entry.term);",
+        "if (entry.data.length > 0) this.#options.backend.setConsistentIndex(entry.index, entry.term);",
+      ),
+    ],
+  },
+  {
+    name: "assertion: lose a confirmed read",
+    invariant: "each read waits until it is served or fails",
+    edits: [
+      replica(
+        "linearizable-read.ts",
+        "this.#confirmed.push({ reads: asked.reads, startTick: asked.startTick, index });",
+        "",
+      ),
+    ],
+  },
+  {
+    name: "assertion: propose beside an open attempt",
+    invariant: "no write overtakes an attempt of an earlier term",
+    edits: [replica("proposer.ts", " || this.#attempts.isOpenBefore(term)", "")],
+  },
+  {
+    name: "assertion: drop unapplied entries from the log",
+    invariant: "the log keeps the entries that are not applied",
+    edits: [
+      replica(
+        "memory-log.ts",
+        "let dropped = appliedIndex - catchupEntries;",
+        "let dropped = appliedIndex + catchupEntries;",
+      ),
+    ],
+  },
+  {
+    name: "assertion: complete appends in reverse",
+    invariant: "appends complete in the order of their effects",
+    edits: [
+      {
+        file: "src/server/replica/log-writer.ts",
+        find: '      failpoint("raftAfterSave");\n      this.#complete(batch);',
+        replace: "this.#complete(batch.toReversed());",
+      },
+    ],
+  },
+  {
+    name: "assertion: skip an entry in the WAL",
+    invariant: "the WAL's entries have no gap",
+    edits: [
+      {
+        file: "src/server/replica/log-writer.ts",
+        find: ": batch.flatMap((effect) => effect.entries);",
+        replace: ": batch.slice(1).flatMap((effect) => effect.entries);",
+      },
+    ],
+  },
+  {
+    name: "assertion: write during a sync",
+    invariant: "a commit overlaps no other commit or sync",
+    edits: [
+      {
+        file: "src/server/replica/log-writer.ts",
+        find: "if (this.#dead || this.#syncing) return false;",
+        replace: "if (this.#dead) return false;",
+      },
+    ],
+  },
+  {
+    name: "assertion: end a segment early",
+    invariant: "only a full segment ends",
+    edits: [
+      {
+        file: "src/core/wal/wal.ts",
+        find: "if (this.#offset >= this.#segmentBytes) await this.#cutAside();\n      // Not",
+        replace:
+          "if (this.#offset >= this.#segmentBytes / 2) await this.#cutAside();\n      // Not",
+      },
     ],
   },
 ];

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { createHash } from "node:crypto";
+import { testInvariants } from "../../src/base/invariant.ts";
 import { futureVoterId, initialMemberId, isFutureVoter } from "../../src/core/membership/index.ts";
 import type { InitialMember } from "../../src/member/index.ts";
 import { SeededRandom } from "../support/harness/seeded-random.ts";
@@ -24,6 +25,8 @@ import { Transcript } from "./transcript.ts";
 import { drawEarlyApply, drawTuning, type Tuning } from "./tuning.ts";
 import { Watcher } from "./watchers.ts";
 import { Workload } from "./workload.ts";
+
+testInvariants.areChecked = true;
 
 export interface SimOptions {
   readonly seed: number;

@@ -7,6 +7,7 @@
 // fall along the log. So a member that has applied an entry of a later term, and has not met the
 // request before it, never will. That needs every entry: a snapshot may hide the request.
 
+import { invariant, testInvariants } from "../../base/invariant.ts";
 import type { BasicStatus } from "../raft/index.ts";
 import type { Proposal, ProposalQueue } from "./proposals.ts";
 
@@ -24,6 +25,11 @@ export class Attempts<P extends Proposal> {
 
   /** Raft has accepted the proposals for this term. No attempt of an earlier one may be open. */
   made(proposals: readonly P[], { term, role }: BasicStatus): void {
+    if (testInvariants.areChecked) {
+      invariant(!this.isOpenBefore(term), "no write overtakes an attempt of an earlier term");
+      const isRepeatable = ({ answered, hasOpenAttempt }: P) => !answered && !hasOpenAttempt;
+      invariant(proposals.every(isRepeatable), "a proposal has at most one open attempt");
+    }
     for (const proposal of proposals) proposal.hasOpenAttempt = true;
     this.#term = term;
     this.wereForwarded = role !== "leader";

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { invariant } from "../../base/invariant.ts";
 import { entryAddsLongName } from "../apply/index.ts";
 import type { ConfState, MemoryStorage } from "../raft/index.ts";
 import { DEFAULT_LOG_MEMORY, type LogMemory, MEMORY_LOG_COMPACTION_STEP } from "./limits.ts";
@@ -94,6 +95,7 @@ export class MemoryLog {
 
   #drop(dropped: number, appliedIndex: number, confState: ConfState): void {
     const { storage } = this.#options;
+    invariant(dropped <= appliedIndex, "the log keeps the entries that are not applied");
     // Members that need the removed entries get the state instead, so raft must know of a snapshot.
     storage.createSnapshot(appliedIndex, confState, EMPTY_BYTES);
     storage.compact(dropped);

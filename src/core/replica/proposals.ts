@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { invariant } from "../../base/invariant.ts";
 import type { Caller, Request } from "../apply/index.ts";
 import { PENDING_PROPOSAL_BYTES_MAX, PENDING_PROPOSALS_MAX } from "./limits.ts";
 
@@ -129,8 +130,9 @@ export class ProposalQueue<P extends Proposal> {
 
   #drop(at: number): void {
     const waiting = this.#waiting[at];
+    invariant(waiting !== undefined, "a proposal leaves the queue once");
     this.#waiting[at] = undefined;
-    this.#bytes -= waiting?.proposal.data.length ?? 0;
+    this.#bytes -= waiting.proposal.data.length;
     while (this.#head < this.#waiting.length && this.#waiting[this.#head] === undefined) {
       this.#head++;
     }

@@ -8,6 +8,7 @@
 import type { Disk, DiskFile, Receipt } from "../../base/contracts/disk.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
+import { invariant, testInvariants } from "../../base/invariant.ts";
 import { FIX_CORRUPTION, WalError } from "./errors.ts";
 import { listSegments } from "./segments.ts";
 
@@ -37,6 +38,10 @@ export class SyncedEnd {
   /** For the commit that ends at this position. The next call overwrites its bytes. */
   receipt(sequence: number, offset: number): Receipt {
     const bytes = this.#bytes;
+    if (testInvariants.areChecked) {
+      const advance = sequence - bytes.readDoubleLE(0) || offset - bytes.readDoubleLE(OFFSET_AT);
+      invariant(advance >= 0, "the synced end never moves back");
+    }
     bytes.writeDoubleLE(sequence, 0);
     bytes.writeDoubleLE(offset, OFFSET_AT);
     bytes.writeUInt32LE(crc32c(bytes, 0, 0, CRC_AT), CRC_AT);

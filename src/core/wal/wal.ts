@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { CommitOptions, Disk, DiskFile } from "../../base/contracts/disk.ts";
-import { invariant } from "../../base/invariant.ts";
+import { invariant, testInvariants } from "../../base/invariant.ts";
 import { type ConfState, type Entry, type HardState, isEmptyHardState } from "../raft/index.ts";
 import { createLog, type WalCreateOptions, type WalOptions, type WalState } from "./creation.ts";
 import { RecordEncoder } from "./encoder.ts";
@@ -21,6 +21,7 @@ import { removeSyncedEnd, SyncedEnd } from "./synced-end.ts";
 const LARGE_BATCH_BYTES = 16 * 1024;
 /** Batches are averaged, since the zeros behind one small batch would go to the next large ones. */
 const BATCHES_AVERAGED = 16;
+const FRAME_ALIGNMENT = 8;
 /** Zeros written at once ahead of the records, in a segment that was not prepared. */
 const FILL_AHEAD_BYTES = 256 << 10;
 
@@ -191,9 +192,16 @@ export class Wal {
     { isDurable, patienceMs, synced }: Omit<CommitOptions, "zeros" | "receipt">,
   ): Committed | Promise<Committed> {
     this.#assertUsable();
+    if (testInvariants.areChecked) {
+      invariant(this.#syncsInFlight === 0, "a commit overlaps no other commit or sync");
+      const follows = ({ index }: Entry, at: number): boolean =>
+        index <= (entries[at - 1]?.index ?? this.#lastIndex) + 1;
+      invariant(entries.every(follows), "the WAL's entries have no gap");
+    }
     this.#encode(hardState, entries);
     const batch = this.#encoder.view();
     const bytes = batch.length;
+    invariant(bytes % FRAME_ALIGNMENT === 0, "frames are aligned");
     const position = this.#offset;
     this.#offset += bytes;
     if (isDurable) this.#averageBatchBytes += (bytes - this.#averageBatchBytes) / BATCHES_AVERAGED;
@@ -337,6 +345,7 @@ export class Wal {
     const [oldest] = this.#segments;
     const isSurplus = countMax > 0 && this.#segments.length > countMax;
     if (!isSurplus || oldest === undefined) return undefined;
+    invariant(this.#heldSequence <= this.#sequence, "the segment that is written to is held");
     return oldest.sequence < this.#heldSequence ? oldest : undefined;
   }
 
@@ -385,6 +394,8 @@ export class Wal {
   }
 
   async #cutAside(): Promise<void> {
+    if (testInvariants.areChecked)
+      invariant(this.#cutting === undefined, "one segment begins at a time");
     let finish: () => void = () => {};
     this.#cutting = new Promise((resolve) => {
       finish = resolve;
@@ -423,6 +434,8 @@ export class Wal {
    * waits for it.
    */
   #switchSegment(): { old: DiskFile; next: DiskFile; path: string } {
+    if (testInvariants.areChecked)
+      invariant(this.#offset >= this.#segmentBytes, "only a full segment ends");
     const old = this.#file;
     old.truncate(this.#offset);
     const { file: next, path, filledBytes }: PreparedSegment = this.#preparer.take();

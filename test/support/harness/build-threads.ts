@@ -18,6 +18,7 @@ export async function setup(): Promise<void> {
   folder = await buildThreads();
   process.env["TEST_THREADS"] = folder;
   process.env["ETCDX_POISON_BORROWED"] ??= "1";
+  process.env["ETCDX_TEST_INVARIANTS"] ??= "1";
   // For programs that tests start from their sources.
   process.env["NODE_COMPILE_CACHE"] ??= join(folder, "compiled");
 }
