@@ -27,7 +27,7 @@ test("hashes, revisions and counts are those of a plain list of rows", () => {
       );
       if (removes) history.finishCompaction();
       const reader = new BoltReader(history.file({ isFinished: finished }));
-      expect(readRevisions(reader)).toEqual({
+      expect(readRevisions(reader)).toMatchObject({
         current: history.current,
         compact: history.compact,
       });

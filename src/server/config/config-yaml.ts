@@ -46,7 +46,15 @@ const binary: ScalarTag = {
   },
 };
 
-/** The package's patterns for numbers also match texts such as `e1`, `.` and `0x_`, which are strings for etcd. So is `3e81042`, which is too large for a float. */
+/** etcd reads such a number as a string: `3e81042` exceeds a float, and only decimal integers may exceed 64 bits. */
+function overflows(text: string, value: unknown): boolean {
+  if (typeof value === "number") return !Number.isFinite(value) && /\d/.test(text);
+  if (typeof value !== "bigint") return false;
+  if (/^[-+]?0[xbo]/.test(text)) return value >= 2n ** 64n || value < -(2n ** 63n);
+  return Math.abs(Number(text.replaceAll("_", ""))) === Infinity;
+}
+
+/** The package's patterns for numbers also match texts such as `e1`, `.` and `0x_`, which are strings for etcd. */
 function withDigit(tag: Tags[number]): Tags[number] {
   if (typeof tag === "string" || tag.collection || !tag.test || !/:(int|float)$/.test(tag.tag))
     return tag;
@@ -54,9 +62,7 @@ function withDigit(tag: Tags[number]): Tags[number] {
   const resolve: ScalarTag["resolve"] = (text, ...more) => {
     const resolved = tag.resolve(text, ...more);
     const value = isScalar(resolved) ? resolved.value : resolved;
-    return typeof value === "number" && !Number.isFinite(value) && /\d/.test(text)
-      ? text
-      : resolved;
+    return overflows(text, value) ? text : resolved;
   };
   return { ...tag, resolve, test: new RegExp(`${noNumber}(?:${tag.test.source})`) };
 }
@@ -72,7 +78,7 @@ export function parseConfigYaml(given: string | Uint8Array): ConfigYaml {
     merge: true,
     // YAML 1.1 knows times and base-60 numbers, etcd's reader does not.
     customTags: (tags: Tags) => [
-      octal,
+      withDigit(octal),
       binary,
       ...tags
         .filter(

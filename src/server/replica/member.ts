@@ -38,6 +38,10 @@ import { StoreWriter } from "./store-writer.ts";
 import { WalBarrier } from "./wal-barrier.ts";
 
 const CALLER = "replica/member.ts";
+const REJECTING = {
+  text: `this member rejects writes, because ${REDIRECT_REASONS.compacting}`,
+  fix: "check its disk and CPU limit, --compaction-batch-limit and --compaction-sleep-interval, or raise its quota",
+};
 /** Between two attempts to publish the member's attributes. */
 const PUBLISH_PAUSE_MS = 100;
 
@@ -167,15 +171,7 @@ export class Member {
       isCompacting,
       whenCompacted: (done) => this.#compaction.whenDone(done),
       writtenBytes: () => writtenCost(store.counters),
-      rejecting: () =>
-        logger.log(
-          "warn",
-          CALLER,
-          `this member rejects writes, because ${REDIRECT_REASONS.compacting}`,
-          {
-            fix: "check its disk and CPU limit, --compaction-batch-limit and --compaction-sleep-interval, or raise its quota",
-          },
-        ),
+      rejecting: () => logger.log("warn", CALLER, REJECTING.text, { fix: REJECTING.fix }),
       clock,
     });
     this.#snapshots = new SnapshotWork(

@@ -66,7 +66,7 @@ test("the wait is limited in time and in number, and neither limit raises the al
   const { state, gate, outcomes, write } = full(true);
   for (let count = 0; count < QUOTA_WAIT_WRITES_MAX; count++) write(1);
   write(2);
-  expect(outcomes).toEqual(["2 busy"]);
+  expect(outcomes).toEqual(["warning", "2 busy"]);
   state.nowMs = QUOTA_WAIT_MS_MAX;
   gate.check();
   expect([outcomes.at(-1), gate.waitingWrites, state.isActive]).toEqual(["1 busy", 0, false]);
