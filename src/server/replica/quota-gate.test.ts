@@ -155,3 +155,14 @@ test("a member that rejects writes is behind only while the writes of others arr
   state.dataBytes -= 100;
   expect(after(0)).toBe(false);
 });
+
+test("a member whose own clients have filled it to just below the quota warns once", () => {
+  const { state, gate, outcomes, write } = full(true);
+  state.dataBytes -= 50;
+  for (const cost of [100, 101]) {
+    write(cost);
+    state.nowMs += QUOTA_WAIT_MS_MAX;
+    gate.check();
+  }
+  expect([outcomes, gate.isBehindOthers]).toEqual([["warning", "100 busy", "101 busy"], false]);
+});

@@ -53,7 +53,9 @@ export class QuotaGate {
   #wasDiskFull = true;
   #isDiskLow = false;
   /** Since the first `busy` outcome; undefined while the member has room, or a compaction cannot make any. */
-  #rejecting: { readonly sinceMs: number; othersWroteMs: number } | undefined;
+  #rejecting:
+    | { readonly cost: number; readonly sinceMs: number; othersWroteMs: number }
+    | undefined;
 
   constructor(dependencies: QuotaGateDependencies) {
     this.#dependencies = dependencies;
@@ -100,7 +102,7 @@ export class QuotaGate {
   wait(cost: number, done: WaitingWrite["done"]): void {
     const { length } = this.#waiting;
     if (length >= QUOTA_WAIT_WRITES_MAX || this.#waitingBytes >= QUOTA_WAIT_BYTES_MAX) {
-      this.#reject();
+      this.#reject(cost);
       return done("busy");
     }
     const untilMs = this.#dependencies.clock.monotonicMs() + QUOTA_WAIT_MS_MAX;
@@ -139,28 +141,29 @@ export class QuotaGate {
   /** Call it after each iteration. */
   check(): void {
     if (this.#isExceeded) this.#checkExcess();
-    if (this.#rejecting !== undefined && !this.#waitsForRoom) this.#rejecting = undefined;
+    if (this.#rejecting !== undefined && !this.#waitsForRoom(this.#rejecting.cost))
+      this.#rejecting = undefined;
     for (let write = this.#waiting.first; write !== undefined; write = this.#waiting.first) {
       const outcome = this.#outcomeOf(write);
       if (outcome === undefined) return;
       const { cost, done } = write;
       this.#waiting.shift();
       this.#waitingBytes -= cost;
-      if (outcome === "busy") this.#reject();
+      if (outcome === "busy") this.#reject(cost);
       if (outcome === "noSpace") this.#dependencies.alarm.raise(() => done(outcome));
       else done(outcome);
     }
   }
 
-  #reject(): void {
-    if (this.#rejecting !== undefined || !this.#waitsForRoom) return;
+  #reject(cost: number): void {
+    if (this.#rejecting !== undefined || !this.#waitsForRoom(cost)) return;
     const sinceMs = this.#dependencies.clock.monotonicMs();
-    this.#rejecting = { sinceMs, othersWroteMs: Number.NEGATIVE_INFINITY };
+    this.#rejecting = { cost, sinceMs, othersWroteMs: Number.NEGATIVE_INFINITY };
     this.#dependencies.rejecting();
   }
 
-  get #waitsForRoom(): boolean {
-    return !this.#dependencies.quota.hasRoomFor(1) && this.#mayGetRoom;
+  #waitsForRoom(cost: number): boolean {
+    return !this.#dependencies.quota.hasRoomFor(cost) && this.#mayGetRoom;
   }
 
   #checkExcess(): void {
