@@ -102,7 +102,11 @@ test(
     const [theirs, ours] = await bothHashes(dataDir);
     expect(ours).toEqual(theirs);
 
-    await withMember(etcdxCommand(), await restore(file), async (client) => {
+    const again = newPath();
+    expect(
+      (await runEtcdx(["util", "snapshot", "restore", file, `--data-dir=${again}`])).stderr,
+    ).toContain("up to revision 1000000002, counts as compacted");
+    await withMember(etcdxCommand(), again, async (client) => {
       const read = (revision: number) =>
         client.unary(KVService.range, { key: Buffer.from("a"), revision });
       for (const skipped of [50, 1_000_000_050])

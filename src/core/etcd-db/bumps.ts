@@ -16,12 +16,14 @@ export interface BumpOptions {
   readonly bumpRevision: number;
   /** Keeps the revisions before a bump readable, instead of marking them as compacted. */
   readonly keepsHistory?: boolean;
+  /** Called if earlier bumps are removed, with the revision up to which that alone compacts the history. */
+  readonly onEarlierBumps?: (compactedTo: number | undefined) => void;
 }
 
 /** The edits that raise the revision; none for a bump of 0. */
 export function bumpEdits(
   reader: BoltReader,
-  { bumpRevision, keepsHistory }: BumpOptions,
+  { bumpRevision, keepsHistory, onEarlierBumps }: BumpOptions,
 ): Map<string, BucketEdit> {
   const edits = new Map<string, BucketEdit>();
   if (bumpRevision === 0) return edits;
@@ -32,7 +34,9 @@ export function bumpEdits(
   edits.set("key", { puts: [...deletionsOf(earlier), row] });
   // Without its row, only a compaction shows that an earlier bump has skipped revisions.
   const compact = keepsHistory ? earlier.at(-1) : bumped;
-  if (compact !== undefined && (!keepsHistory || compact > readRevisions(reader).compact)) {
+  const isNew = compact !== undefined && (!keepsHistory || compact > readRevisions(reader).compact);
+  if (earlier.length > 0) onEarlierBumps?.(keepsHistory && isNew ? compact : undefined);
+  if (isNew) {
     const value = encodeRevision(compact, 0);
     edits.set("meta", { puts: [{ key: META_KEYS.scheduledCompactRevision, value }] });
   }

@@ -96,6 +96,8 @@ export type RestoreNote =
   | ({ readonly kind: "replayed" } & Replayed)
   | ({ readonly kind: "salvaged" } & Salvaged)
   | { readonly kind: "trimmed" }
+  /** The history before this revision, that of an earlier bump, is not kept. */
+  | { readonly kind: "compacted"; readonly revision: number }
   /** The revision of the new cluster. */
   | { readonly kind: "reached"; readonly revision: number }
   | { readonly kind: "raised"; readonly from: number; readonly by: number }
@@ -125,8 +127,14 @@ export async function buildRestored(
     const source = new CountedSource(file, passesOf(job), progress);
     const options = restoreOptions({ ...job, keepsHistory }, founding);
     const build = job.format === "go" ? buildGoDatabase : buildStore;
-    checkOutcome(await build(disk, paths, source, options));
-    founding = withClusterId(founding, file, { ...job, salt });
+    let ownSalt = salt;
+    const onEarlierBumps = (revision: number | undefined): void => {
+      // Releases up to 0.9.0 keep those rows, so their members have another state.
+      ownSalt = salt === undefined ? undefined : `${salt} with one bump`;
+      if (revision !== undefined) note({ kind: "compacted", revision });
+    };
+    checkOutcome(await build(disk, paths, source, { ...options, onEarlierBumps }));
+    founding = withClusterId(founding, file, { ...job, salt: ownSalt });
     if (job.format === "etcdx") recordOrigin(disk, job, file, timeline);
     tell(file, job, founding, note);
   } finally {
