@@ -19,6 +19,7 @@ const WAL_BEHIND = "the WAL lacks entries that this member has applied: check it
 export class MemberHealth implements HealthSource {
   /** What an observer reports instead of raising an alarm. */
   problem: string | undefined;
+  readonly hasRestarted: boolean;
   readonly #replica: ReplicaLoop;
   readonly #membership: ClusterMembership;
   readonly #storage: Storage;
@@ -36,6 +37,7 @@ export class MemberHealth implements HealthSource {
     quotaGate: Pick<QuotaGate, "isBehindOthers">,
     whenStored: () => Promise<boolean>,
   ) {
+    this.hasRestarted = replica.store.currentRevision > 1;
     this.#replica = replica;
     this.#membership = membership;
     this.#storage = storage;

@@ -188,6 +188,23 @@ test("a member that rejects writes which others accept is not ready, but alive a
     expect((await ask(path)).status).toBe(200);
 });
 
+test("after a restart, such a member is ready once, for a startup probe", async () => {
+  const restarted = Object.assign(source, {
+    hasRestarted: true,
+    writeProblem: "it is at its quota",
+  });
+  const handler = handlerOf({
+    source: restarted,
+    metrics: new MetricRegistry(),
+    logger: silentLogger,
+    ...others,
+  });
+  server.close();
+  server = createHttpServer(handler);
+  port = await listening(server);
+  expect([(await ask("/readyz")).status, (await ask("/readyz")).status]).toEqual([200, 503]);
+});
+
 test("a learner is not ready", async () => {
   source.isLearner = true;
   expect((await ask("/readyz")).body).toContain(

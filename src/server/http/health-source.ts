@@ -11,6 +11,8 @@ export interface HealthSource {
   readonly alarms: readonly AlarmName[];
   /** Why writes should go to another member, although reads work here. Only readiness depends on it. */
   readonly writeProblem?: string | undefined;
+  /** Whether the member had keys when it started. */
+  readonly hasRestarted?: boolean;
   readonly versions: ServerVersions;
   /**
    * Reads one key from the local store, ignoring permissions. Rejects with etcd's error message,

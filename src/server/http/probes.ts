@@ -52,6 +52,8 @@ function livenessChecks(source: HealthSource): Checks {
 }
 
 function readinessChecks(source: HealthSource): Checks {
+  // kubeadm's startup probe is this one, and kills a member until it has passed once.
+  let isStarting = source.hasRestarted === true;
   return new Map<string, Check>([
     [
       "data_corruption",
@@ -63,8 +65,9 @@ function readinessChecks(source: HealthSource): Checks {
     [
       "linearizable_read",
       async () => {
-        if (source.writeProblem !== undefined) throw new Error(source.writeProblem);
+        if (source.writeProblem !== undefined && !isStarting) throw new Error(source.writeProblem);
         await source.linearizableRead();
+        isStarting = false;
       },
     ],
     [
