@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { DiskError } from "../../src/base/contracts/disk.ts";
+import { InvariantError } from "../../src/base/invariant.ts";
 import { MemoryDisk } from "../../src/core/backend/memory.ts";
 import { WalError } from "../../src/core/wal/index.ts";
 import { DataDirError } from "../../src/server/bootstrap/data-dir.ts";
@@ -109,7 +110,7 @@ export class Machine implements SimMachine {
       this.crash(kind, downMs);
       return;
     }
-    if (error instanceof DiskError || (error instanceof WalError && error.code === "unusable")) {
+    if (isDiskFailure(error)) {
       this.world.transcript.note("disk-error", this.number, error.message);
       this.crash("kill", RESTART_MS);
       return;
@@ -220,7 +221,7 @@ export class Machine implements SimMachine {
   #onStartError(error: unknown): void {
     const { world } = this;
     if (error instanceof SimFailure) throw error;
-    if (error instanceof DiskError || (error instanceof WalError && error.code === "unusable")) {
+    if (isDiskFailure(error)) {
       world.coverage.saw("a read from disk failed at the start");
       world.transcript.note("start-failed", this.number, error.message);
       this.disk.killProcess();
@@ -238,4 +239,10 @@ export class Machine implements SimMachine {
     const text = `${this.name} does not start: ${String(error)}`;
     throw new SimFailure("no member breaks", text, { cause: error });
   }
+}
+
+/** The WAL reports every error inside a write as unusable, also a broken invariant. */
+function isDiskFailure(error: unknown): error is Error {
+  if (!(error instanceof WalError)) return error instanceof DiskError;
+  return error.code === "unusable" && !(error.cause instanceof InvariantError);
 }

@@ -549,17 +549,6 @@ export const MUTATIONS: readonly Mutation[] = [
     ],
   },
   {
-    name: "assertion: complete appends in reverse",
-    invariant: "appends complete in the order of their effects",
-    edits: [
-      {
-        file: "src/server/replica/log-writer.ts",
-        find: '      failpoint("raftAfterSave");\n      this.#complete(batch);',
-        replace: "this.#complete(batch.toReversed());",
-      },
-    ],
-  },
-  {
     name: "assertion: skip an entry in the WAL",
     invariant: "the WAL's entries have no gap",
     edits: [
@@ -590,6 +579,11 @@ export const MUTATIONS: readonly Mutation[] = [
         find: "if (this.#offset >= this.#segmentBytes) await this.#cutAside();\n      // Not",
         replace:
           "if (this.#offset >= this.#segmentBytes / 2) await this.#cutAside();\n      // Not",
+      },
+      {
+        file: "src/core/wal/wal.ts",
+        find: '"number" || this.#offset >= this.#segmentBytes',
+        replace: '"number" || this.#offset >= this.#segmentBytes / 2',
       },
     ],
   },

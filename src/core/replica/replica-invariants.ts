@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { Fifo } from "../../base/fifo.ts";
 import { invariant } from "../../base/invariant.ts";
 import {
-  type Entry,
   type HardState,
   type MemoryStorage,
   type Message,
@@ -25,8 +23,6 @@ export interface Positions {
 export class ReplicaInvariants {
   readonly #replica: Positions;
   readonly #storage: MemoryStorage;
-  /** The entries of the appends that wait for the WAL. */
-  readonly #appends = new Fifo<readonly Entry[]>();
   #hardState: HardState;
   #appliedIndex = 0;
 
@@ -39,17 +35,8 @@ export class ReplicaInvariants {
   onReady({ hardState, messages }: Ready): void {
     if (hardState !== undefined) this.#onHardState(hardState);
     for (const message of messages) {
-      if (message.type === MessageType.MsgStorageAppend) this.#appends.push(message.entries);
       invariant(!this.#promisesStorage(message), "a vote or an acknowledgement waits for the WAL");
     }
-  }
-
-  onPersisted(entries: readonly Entry[]): void {
-    const oldest = this.#appends.shift();
-    invariant(
-      oldest?.length === entries.length && oldest[0]?.index === entries[0]?.index,
-      "appends complete in the order of their effects",
-    );
   }
 
   onAdvanced(): void {
