@@ -166,3 +166,16 @@ test("a member whose own clients have filled it to just below the quota warns on
   }
   expect([outcomes, gate.isBehindOthers]).toEqual([["warning", "100 busy", "101 busy"], false]);
 });
+
+test("the small writes that a member admits after a large rejection are not taken for those of others", () => {
+  const { state, gate, write } = full(true);
+  state.dataBytes -= 50;
+  write(100);
+  state.nowMs += QUOTA_WAIT_MS_MAX;
+  gate.check();
+  state.nowMs += 2000;
+  expect(gate.admits(40)).toBe(true);
+  state.dataBytes += 80;
+  gate.exceeded();
+  expect(gate.isBehindOthers).toBe(false);
+});

@@ -52,10 +52,10 @@ export class QuotaGate {
   /** Whether the disk was full while the member's current alarm has been active. It may have been before a restart. */
   #wasDiskFull = true;
   #isDiskLow = false;
-  /** Since the first `busy` outcome; undefined while the member has room, or a compaction cannot make any. */
-  #rejecting:
-    | { readonly cost: number; readonly sinceMs: number; othersWroteMs: number }
-    | undefined;
+  /** Since the first `busy` outcome of a member that admits nothing; undefined while it has any room, or a compaction cannot make any. */
+  #rejecting: { readonly sinceMs: number; othersWroteMs: number } | undefined;
+  /** Of the write whose rejection was reported, until it would fit. Smaller ones may be admitted meanwhile. */
+  #reportedCost: number | undefined;
 
   constructor(dependencies: QuotaGateDependencies) {
     this.#dependencies = dependencies;
@@ -141,8 +141,9 @@ export class QuotaGate {
   /** Call it after each iteration. */
   check(): void {
     if (this.#isExceeded) this.#checkExcess();
-    if (this.#rejecting !== undefined && !this.#waitsForRoom(this.#rejecting.cost))
-      this.#rejecting = undefined;
+    if (this.#rejecting !== undefined && !this.#waitsForRoom(1)) this.#rejecting = undefined;
+    if (this.#reportedCost !== undefined && !this.#waitsForRoom(this.#reportedCost))
+      this.#reportedCost = undefined;
     for (let write = this.#waiting.first; write !== undefined; write = this.#waiting.first) {
       const outcome = this.#outcomeOf(write);
       if (outcome === undefined) return;
@@ -156,10 +157,12 @@ export class QuotaGate {
   }
 
   #reject(cost: number): void {
-    if (this.#rejecting !== undefined || !this.#waitsForRoom(cost)) return;
+    if (!this.#waitsForRoom(cost)) return;
+    if (this.#reportedCost === undefined) this.#dependencies.rejecting();
+    this.#reportedCost ??= cost;
+    if (!this.#waitsForRoom(1)) return;
     const sinceMs = this.#dependencies.clock.monotonicMs();
-    this.#rejecting = { cost, sinceMs, othersWroteMs: Number.NEGATIVE_INFINITY };
-    this.#dependencies.rejecting();
+    this.#rejecting ??= { sinceMs, othersWroteMs: Number.NEGATIVE_INFINITY };
   }
 
   #waitsForRoom(cost: number): boolean {
