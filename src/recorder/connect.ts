@@ -90,11 +90,12 @@ export async function connect(options: ClientOptions, ownId?: bigint): Promise<S
     isMixed || isStray ? undefined : (usable.find(({ isLeader }) => !isLeader) ?? usable[0]);
   for (const client of clients) if (client !== chosen?.client) client.close();
   if (chosen !== undefined) return chosen;
-  if (found.length === 0) throw unusable(failures);
+  const failure = unusable(failures);
+  if (found.length === 0 || (!isMixed && failure instanceof AccessError)) throw failure;
   const ids = found.map(({ endpoint, clusterId }) => `${endpoint} is of ${clusterId.toString(16)}`);
   if (!isMixed)
     throw new Error(
-      `${ids.join(", ")}, which is another cluster, and the other endpoints fail: if you have replaced the cluster, start its members, or remove them from --endpoints`,
+      `${ids.join(", ")}, which is another cluster, and ${failure.message}. Only if you have replaced the cluster: start its other members, or remove them from --endpoints`,
     );
   throw new Error(`the endpoints are of several clusters (${ids.join(", ")}): correct --endpoints`);
 }

@@ -67,7 +67,9 @@ export class Snapshots {
       // A restore reports the term's state as the file's, and the probe can miss a change.
       if (isEnabled !== hasAuthentication(term)) {
         if (log.term === term) log.raiseTerm(termAfter(term, { revision: undefined, isEnabled }));
-        throw new Error("authentication was enabled or disabled before the snapshot");
+        throw new Error(
+          "authentication was enabled or disabled before the snapshot; another backup follows",
+        );
       }
       const metadata = await this.#positionOf(revision);
       if (metadata.term !== term)
