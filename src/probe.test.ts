@@ -6,7 +6,9 @@ import { isProbe } from "./probe.ts";
 test.each([
   ["etcdctl", "--cacert ca.pem endpoint --cluster=true health", true],
   ["etcdx", "ctl endpoint health", true],
-  ["etcdctl", "put endpoint health", false],
+  ["etcdctl", "watch endpoint health", false],
+  ["etcdctl", "put endpoint health", true],
+  ["etcdx", "ctl get key --snapshot=file", false],
   ["etcdctl", "endpoint --user health status", false],
   ["etcdx", "util endpoint health", false],
   ["etcd", "endpoint health", false],
