@@ -79,6 +79,11 @@ export function statusDetails(text: string): string {
   return text.replace(/^rpc error: code = \w+ desc = /, "");
 }
 
+/** Whether the server has returned this one of `rpcErrors`. */
+export function isRpcError(error: unknown, known: { readonly message: string }): boolean {
+  return error instanceof RpcError && error.details === known.message;
+}
+
 /** The end of a wait that cannot succeed. It has the code of the timeout that would have followed. */
 export class HopelessError extends RpcError {
   constructor(reason: string) {

@@ -28,6 +28,7 @@ export { isHalting, isLeaderless, MEMBER_SEARCH_MS, memberProblemOf } from "./er
 export {
   ClientOptionsError,
   HopelessError,
+  isRpcError,
   RpcError,
   statusDetails,
   statusText,

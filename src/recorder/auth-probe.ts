@@ -3,9 +3,9 @@
 import { KVService } from "../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../api/rpc-errors.ts";
 import type { Clock } from "../base/contracts/clock.ts";
-import { Client, type ClientOptions, httpGet } from "../client/index.ts";
+import { Client, type ClientOptions, httpGet, isRpcError } from "../client/index.ts";
 import { hasAuthentication, termAfter } from "../core/archive/index.ts";
-import { isError, soon, ZERO } from "./connect.ts";
+import { soon, ZERO } from "./connect.ts";
 import { AUTH_REVISION_MS, AUTH_REVISION_RETRY_MS, CHECK_MS } from "./limits.ts";
 
 /**
@@ -41,7 +41,7 @@ export class AuthProbe {
     const request = { key: ZERO, countOnly: true, serializable: true };
     return this.#client.call(KVService.range, request, soon()).then(
       () => false,
-      (error: unknown) => isError(error, rpcErrors.invalidAuthToken) || undefined,
+      (error: unknown) => isRpcError(error, rpcErrors.invalidAuthToken) || undefined,
     );
   }
 

@@ -7,7 +7,13 @@ import { rpcErrors } from "../api/rpc-errors.ts";
 import { withoutCredentials } from "../base/bucket-url.ts";
 import { settlesWithin } from "../base/contracts/timers.ts";
 import { failureAdvice, failureText } from "../cli/failures/failure-text.ts";
-import { type CallOptions, Client, type ClientOptions, RpcError } from "../client/index.ts";
+import {
+  type CallOptions,
+  Client,
+  type ClientOptions,
+  isRpcError,
+  RpcError,
+} from "../client/index.ts";
 import { systemTimers } from "../platform/system-timers.ts";
 import { CALL_MS, FOLLOWER_MS, RESPONSE_BYTES_MAX } from "./limits.ts";
 
@@ -38,10 +44,6 @@ export interface Source {
 
 export function soon(): CallOptions {
   return { deadlineMs: Date.now() + CALL_MS, failsFast: true };
-}
-
-export function isError(error: unknown, known: { readonly message: string }): boolean {
-  return error instanceof RpcError && error.details === known.message;
 }
 
 export function isDenial(error: unknown): boolean {
@@ -105,7 +107,7 @@ async function survey(client: Client) {
   // Hashes need the root role, as snapshots do, and a future revision costs the member nothing.
   await client
     .call(MaintenanceService.hashKV, { revision: Number.MAX_SAFE_INTEGER }, soon())
-    .catch((error: unknown) => isError(error, rpcErrors.futureRev) || Promise.reject(error));
+    .catch((error: unknown) => isRpcError(error, rpcErrors.futureRev) || Promise.reject(error));
   const members = await client.call(ClusterService.memberList, {}, soon());
   if (!members.header?.clusterId)
     throw new Error("it is a gRPC proxy, which hides the members' deadlines: use a member's URL");
@@ -121,7 +123,7 @@ async function survey(client: Client) {
 
 function unusable(failures: ReadonlyMap<string, unknown>): Error {
   for (const [endpoint, cause] of failures) {
-    if (isError(cause, rpcErrors.invalidAuthToken))
+    if (isRpcError(cause, rpcErrors.invalidAuthToken))
       return new AccessError(`${endpoint} rejects the token: renew it, or log in with --user`);
     if (!isDenial(cause)) continue;
     return new AccessError(

@@ -2,8 +2,8 @@
 
 import { KVService } from "../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../api/rpc-errors.ts";
-import type { Client } from "../client/index.ts";
-import { isError, soon, ZERO } from "./connect.ts";
+import { type Client, isRpcError } from "../client/index.ts";
+import { soon, ZERO } from "./connect.ts";
 
 /**
  * The member's compacted revision, within these limits; one read if it is still `low`. A watch from
@@ -26,7 +26,7 @@ async function isCompacted(client: Client, revision: number): Promise<boolean> {
     await client.call(KVService.range, request, soon());
     return false;
   } catch (error) {
-    if (isError(error, rpcErrors.compacted)) return true;
+    if (isRpcError(error, rpcErrors.compacted)) return true;
     throw error;
   }
 }

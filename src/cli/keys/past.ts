@@ -11,6 +11,7 @@ import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
 import {
   type CallOptions,
   type Client,
+  isRpcError,
   RpcError,
   statusDetails,
   WATCH_DEADLINE_MS,
@@ -148,7 +149,7 @@ export async function isReadable(
     await client.call(KVService.range, request, { ...options, repeatable: true, isOptional: true });
     return true;
   } catch (error) {
-    if (error instanceof RpcError && error.details === rpcErrors.compacted.message) return false;
+    if (isRpcError(error, rpcErrors.compacted)) return false;
     throw error;
   }
 }

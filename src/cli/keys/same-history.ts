@@ -11,7 +11,7 @@ import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
-import { RpcError, withinRateLimits } from "../../client/index.ts";
+import { isRpcError, withinRateLimits } from "../../client/index.ts";
 import { type KeyRange, prefixRange } from "../key-range.ts";
 import type { Archive } from "./archive.ts";
 import { type ClusterReading, clusterSource } from "./cluster-source.ts";
@@ -146,8 +146,7 @@ async function* samples(pairs: readonly KeyValue[], cluster: Cluster, revision: 
     const response = await cluster.client
       .call(KVService.range, { key, revision }, options)
       .catch((error: unknown) => {
-        if (!(error instanceof RpcError) || error.details !== rpcErrors.permissionDenied.message)
-          throw error;
+        if (!isRpcError(error, rpcErrors.permissionDenied)) throw error;
       });
     yield { key, one, other: response?.kvs[0], revision, isDenied: !response } as Compared;
   }

@@ -3,7 +3,7 @@
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { bytesOf } from "../../base/binary-string.ts";
-import { RpcError } from "../../client/index.ts";
+import { isRpcError } from "../../client/index.ts";
 import type { Call } from "../command.ts";
 import { commandDeadline, openSession, withClient } from "../connect.ts";
 import { counted } from "../counted.ts";
@@ -167,10 +167,6 @@ function confirm({ call: { values, terminal }, session }: UndoQuery, count: numb
     throw new CommandFailure(ExitCode.error, "not changed");
 }
 
-function isDenied(error: unknown): boolean {
-  return error instanceof RpcError && error.details === rpcErrors.permissionDenied.message;
-}
-
 /** Changes the action of each step that could not be written. */
 async function write({ call, client, options }: UndoQuery, steps: readonly Step[]) {
   let next = 0;
@@ -180,7 +176,7 @@ async function write({ call, client, options }: UndoQuery, steps: readonly Step[
       const outcome = await restoreKey(client, bytesOf(name), step, before, options()).catch(
         (error: unknown) => {
           // A lease may have keys outside the prefix; that must not stop the other writes.
-          if (!before?.lease || !isDenied(error)) throw error;
+          if (!before?.lease || !isRpcError(error, rpcErrors.permissionDenied)) throw error;
           Object.assign(step, { action: "skip", reason: LEASE_DENIED });
         },
       );

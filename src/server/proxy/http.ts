@@ -5,7 +5,13 @@ import { rpcErrors } from "../../api/rpc-errors.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { goJsonString } from "../../base/go-json.ts";
-import { Client, type ClientOptions, httpGet, RpcError, WatchSession } from "../../client/index.ts";
+import {
+  Client,
+  type ClientOptions,
+  httpGet,
+  isRpcError,
+  WatchSession,
+} from "../../client/index.ts";
 import {
   allowOnly,
   createProfileEndpoints,
@@ -87,8 +93,7 @@ async function faultOfReading(client: Client): Promise<string> {
     await client.call(KVService.range, { key: KEY }, { deadlineMs: Date.now() + READ_MS_MAX });
     return "";
   } catch (error) {
-    const isDenied =
-      error instanceof RpcError && error.details === rpcErrors.permissionDenied.message;
+    const isDenied = isRpcError(error, rpcErrors.permissionDenied);
     return isDenied ? "" : `GET ERROR:${errorText(error)}`;
   }
 }
