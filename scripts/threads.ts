@@ -21,7 +21,7 @@ export const threads: Readonly<Record<string, string>> = {
   /** Writes the audit log. */
   "audit-process": "src/server/audit/audit-process.ts",
   /** Writes a file of the server log. */
-  "log-process": "src/server/observe/log-process.ts",
+  "log-process": "src/server/telemetry/log-process.ts",
   /** Reads certificates, keys and the configuration file again. */
   "reader-process": "src/platform/reader-process.ts",
   /** Hashes passwords. */

@@ -12,7 +12,7 @@ import {
   collectProcessMetrics,
   METRICS_CONTENT_TYPE,
   MetricRegistry,
-} from "../server/observe/index.ts";
+} from "../server/telemetry/index.ts";
 import { CHECK_MS, HEALTHY_LAG_MS } from "./limits.ts";
 import type { Recorder } from "./recorder.ts";
 

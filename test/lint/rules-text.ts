@@ -135,7 +135,7 @@ export function checkConnections(files: readonly SourceFile[]): Violation[] {
     ]),
     // These connect to a path and to a loopback address.
     ...findInProduct(withoutResolver, socket, "connects without socketLookup", [
-      "src/server/observe/journal.ts",
+      "src/server/telemetry/journal.ts",
       "src/library/embed/peer-gate.ts",
     ]),
     // A listener's address is resolved once, at the start.

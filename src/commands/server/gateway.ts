@@ -9,7 +9,7 @@ import { addressesOf } from "../../platform/name-resolver.ts";
 import { catchStopSignals } from "../../platform/signals.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { hostAndPort, type Remote, Remotes, TcpGateway } from "../../server/gateway/index.ts";
-import { openFilesMax } from "../../server/observe/index.ts";
+import { openFilesMax } from "../../server/telemetry/index.ts";
 import { installCrashHandler } from "./crash-handler.ts";
 import { discoveredServers, discoveryFlags } from "./discovery.ts";
 import { openProgramLog } from "./program-log.ts";

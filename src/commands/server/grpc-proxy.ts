@@ -27,8 +27,8 @@ import {
   tlsVersion,
   tlsVersionProblem,
 } from "../../server/config/index.ts";
-import { openFilesMax } from "../../server/observe/index.ts";
 import { GrpcProxy, type GrpcProxyConfig } from "../../server/proxy/index.ts";
+import { openFilesMax } from "../../server/telemetry/index.ts";
 import { installCrashHandler } from "./crash-handler.ts";
 import { discoveredServers, discoveryFlags } from "./discovery.ts";
 import { openProgramLog } from "./program-log.ts";

@@ -10,7 +10,7 @@ import {
   openServerLog,
   type ServerLog,
   type StandardStreams,
-} from "../../server/observe/index.ts";
+} from "../../server/telemetry/index.ts";
 
 const CALLER = "server/server-log.ts";
 /** For messages from before the logging options were known. */

@@ -9,7 +9,7 @@ import {
   startEtcd as startMember,
 } from "../../server/assembly/index.ts";
 import { type LoadedExit, loadServerConfig } from "../../server/config/index.ts";
-import { openServerLog } from "../../server/observe/index.ts";
+import { openServerLog } from "../../server/telemetry/index.ts";
 import { TemporaryFolder } from "./temporary-folder.ts";
 
 /** A running member. */

@@ -13,8 +13,8 @@ import { checkKind, type DataPaths, dataPaths } from "../bootstrap/index.ts";
 import { connectionLimit } from "../clients/index.ts";
 import type { MemberUrl, ServerConfig, TlsConfig } from "../config/index.ts";
 import { listen } from "../net/index.ts";
-import { JOURNAL, JOURNAL_SOCKET } from "../observe/index.ts";
 import { checkedInitialCluster } from "../peers/index.ts";
+import { JOURNAL, JOURNAL_SOCKET } from "../telemetry/index.ts";
 import { RenewedIdentity } from "../tls/index.ts";
 
 /**

@@ -7,9 +7,9 @@ import { SHORTAGES } from "../../base/space.ts";
 import { type Backend, spaceLeft } from "../../core/backend/index.ts";
 import type { MemberState } from "../bootstrap/index.ts";
 import { FileWatch } from "../jobs/index.ts";
-import type { MetricRegistry } from "../observe/index.ts";
 import { fetchDefragmentation, type PeerClient } from "../peers/index.ts";
 import type { Member } from "../replica/index.ts";
+import type { MetricRegistry } from "../telemetry/index.ts";
 import type { BackendStorage } from "./backend-storage.ts";
 import type { Engines } from "./engines.ts";
 

@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { BackupConfig } from "../config/index.ts";
-import type { MetricRegistry } from "../observe/index.ts";
+import type { MetricRegistry } from "../telemetry/index.ts";
 import type { BackupStatus } from "./backup-status.ts";
 
 interface Sources {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Logger } from "../../base/contracts/logger.ts";
-import { openFilesMax } from "../observe/index.ts";
+import { openFilesMax } from "../telemetry/index.ts";
 
 const CALLER = "clients/connection-limit.ts";
 /** Kept back for the log, the store and connections between members, as in etcd. */

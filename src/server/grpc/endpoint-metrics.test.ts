@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { MethodCounters } from "../h2/method-table.ts";
-import { MetricRegistry } from "../observe/index.ts";
+import { MetricRegistry } from "../telemetry/index.ts";
 import { collectEndpointMetrics } from "./endpoint-metrics.ts";
 
 test("a gRPC method shows with all seventeen codes from the start, an election once it is called", () => {

@@ -5,7 +5,7 @@ import * as v3electionpb from "../../api/gen/v3electionpb.ts";
 import * as v3lockpb from "../../api/gen/v3lockpb.ts";
 import type { MethodDescriptor } from "../../api/message-codec.ts";
 import type { GrpcEndpoint } from "../h2/index.ts";
-import type { MetricRegistry } from "../observe/index.ts";
+import type { MetricRegistry } from "../telemetry/index.ts";
 import { HEALTH_PATHS } from "./health-service.ts";
 
 type CallType = "unary" | "client_stream" | "server_stream" | "bidi_stream";

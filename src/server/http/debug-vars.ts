@@ -2,7 +2,7 @@
 
 import { getHeapStatistics } from "node:v8";
 import { roleName, type Status } from "../../core/raft/index.ts";
-import { openFilesMax, residentBytes } from "../observe/index.ts";
+import { openFilesMax, residentBytes } from "../telemetry/index.ts";
 import { allowOnlyGet, type Endpoint, respond } from "./respond.ts";
 
 const progressStates = {

@@ -8,7 +8,7 @@ import { Profile } from "pprof-format";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import type { Status } from "../../core/raft/index.ts";
-import { MetricRegistry } from "../observe/index.ts";
+import { MetricRegistry } from "../telemetry/index.ts";
 import {
   createHttpHandler,
   createHttpServer,

@@ -2,7 +2,7 @@
 
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
-import type { MetricRegistry } from "../observe/index.ts";
+import type { MetricRegistry } from "../telemetry/index.ts";
 import type { HealthSource } from "./health-source.ts";
 import {
   allowOnlyGet,

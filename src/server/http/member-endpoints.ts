@@ -2,7 +2,7 @@
 
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Status } from "../../core/raft/index.ts";
-import type { MetricRegistry } from "../observe/index.ts";
+import type { MetricRegistry } from "../telemetry/index.ts";
 import { createDebugVars } from "./debug-vars.ts";
 import type { Endpoints } from "./handler.ts";
 import { createHealthEndpoint } from "./health-path.ts";

@@ -2,7 +2,7 @@
 
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import { METRICS_CONTENT_TYPE, type MetricRegistry } from "../observe/index.ts";
+import { METRICS_CONTENT_TYPE, type MetricRegistry } from "../telemetry/index.ts";
 import { type Endpoint, respond } from "./respond.ts";
 
 const compress = promisify(gzip);

@@ -2,7 +2,7 @@
 
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
-import type { Counter, Gauge, Labeled, MetricRegistry } from "../observe/index.ts";
+import type { Counter, Gauge, Labeled, MetricRegistry } from "../telemetry/index.ts";
 import type { HealthSource } from "./health-source.ts";
 import { allowOnlyGet, type Endpoint, respond, respondError, TEXT_PLAIN } from "./respond.ts";
 

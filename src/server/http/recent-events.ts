@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { LogFields, Logger, LogLevel } from "../../base/contracts/logger.ts";
-import { encodeConsole } from "../observe/index.ts";
+import { encodeConsole } from "../telemetry/index.ts";
 
 /** Lines kept per part of the server; the oldest is dropped. */
 const LINES_MAX = 100;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { MetricRegistry } from "../observe/index.ts";
+import { MetricRegistry } from "../telemetry/index.ts";
 import { peerMetrics } from "./peer-metrics.ts";
 
 test("only members and the last four removed members have series", () => {

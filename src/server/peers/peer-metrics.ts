@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Clock } from "../../base/contracts/clock.ts";
-import type { Counter, Histogram, MetricRegistry } from "../observe/index.ts";
+import type { Counter, Histogram, MetricRegistry } from "../telemetry/index.ts";
 import { hexId } from "./headers.ts";
 import type { TransportObserver } from "./transport.ts";
 

@@ -10,7 +10,7 @@ import { collectEndpointMetrics } from "../grpc/index.ts";
 import { GrpcEndpoint, type KeepaliveOptions, type Method } from "../h2/index.ts";
 import { createMetricsEndpoint } from "../http/index.ts";
 import type { HttpHandler } from "../net/index.ts";
-import { collectProcessMetrics, MetricRegistry } from "../observe/index.ts";
+import { collectProcessMetrics, MetricRegistry } from "../telemetry/index.ts";
 import { certificateNameOf, selfSigned } from "../tls/index.ts";
 import { callLog } from "./call-log.ts";
 import { ClusterLink, type ClusterLinkOptions } from "./cluster-link.ts";

@@ -11,7 +11,7 @@ import { corruptionIn } from "../../../src/core/backend/index.ts";
 import { systemClock } from "../../../src/platform/system-clock.ts";
 import { startEtcd, systemPlatform } from "../../../src/server/assembly/index.ts";
 import { loadServerConfig } from "../../../src/server/config/index.ts";
-import { openServerLog } from "../../../src/server/observe/index.ts";
+import { openServerLog } from "../../../src/server/telemetry/index.ts";
 
 const [clockFile = "", segmentBytes, ...flags] = process.argv.slice(2);
 const loaded = loadServerConfig(flags, {}, readFileSync);

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { ETCD_VERSION } from "../../../api/versions.ts";
-import { MetricRegistry } from "../../observe/index.ts";
+import { MetricRegistry } from "../../telemetry/index.ts";
 import { collectIdentity } from "./collect.ts";
 
 test("who the server is shows in labels, the cluster version only once it is known", () => {

@@ -10,9 +10,9 @@ import type { MemberState } from "../../bootstrap/index.ts";
 import type { ServerConfig } from "../../config/index.ts";
 import { alarmTypeName, collectEndpointMetrics, type Storage } from "../../grpc/index.ts";
 import type { GrpcEndpoint } from "../../h2/index.ts";
-import { collectProcessMetrics, type MetricRegistry } from "../../observe/index.ts";
 import { hexId } from "../../peers/index.ts";
 import type { ReplicaLoop } from "../../replica/index.ts";
+import { collectProcessMetrics, type MetricRegistry } from "../../telemetry/index.ts";
 import type { Engines } from "../engines.ts";
 import { unusedMetrics } from "./rare-metrics.ts";
 

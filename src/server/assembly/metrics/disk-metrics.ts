@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { MetricRegistry } from "../../observe/index.ts";
 import type { CompactionObserver, DiskObserver } from "../../replica/index.ts";
+import type { MetricRegistry } from "../../telemetry/index.ts";
 
 /** Histograms of the work on log and store. */
 export function diskMetrics(registry: MetricRegistry): DiskObserver {

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { RangeRequest } from "../../../api/gen/etcdserverpb.ts";
 import type { Request } from "../../../core/apply/index.ts";
-import { MetricRegistry } from "../../observe/index.ts";
+import { MetricRegistry } from "../../telemetry/index.ts";
 import { applyTimes, maintenanceTimes, requestTimes } from "./duration-metrics.ts";
 
 function counts(registry: MetricRegistry): string[] {

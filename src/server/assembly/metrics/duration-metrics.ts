@@ -2,7 +2,7 @@
 
 import type { ApplyResult, Request } from "../../../core/apply/index.ts";
 import type { MaintenanceTimes, ReadType } from "../../grpc/index.ts";
-import type { Histogram, MetricRegistry } from "../../observe/index.ts";
+import type { Histogram, MetricRegistry } from "../../telemetry/index.ts";
 
 /** Histograms by name and outcome, each made when it is first needed. */
 class Outcomes {

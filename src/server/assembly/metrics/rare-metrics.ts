@@ -4,8 +4,8 @@
 
 import type { Clock } from "../../../base/contracts/clock.ts";
 import type { DatabaseStream, MembersOutcome } from "../../grpc/index.ts";
-import type { Counter, Histogram, MetricRegistry } from "../../observe/index.ts";
 import type { SnapshotDependencies } from "../../replica/index.ts";
+import type { Counter, Histogram, MetricRegistry } from "../../telemetry/index.ts";
 
 /** Versions that clients may name before further ones are counted as `other`. */
 const CLIENT_VERSIONS_MAX = 100;

@@ -3,7 +3,7 @@
 import { durationText } from "../../../base/duration-text.ts";
 import { createSha256 } from "../../../platform/sha256.ts";
 import type { AutoCompactionConfig, ServerConfig } from "../../config/index.ts";
-import type { MetricRegistry } from "../../observe/index.ts";
+import type { MetricRegistry } from "../../telemetry/index.ts";
 
 /** The settings that `etcdx doctor` compares between members. Anybody can read them, so none is secret. */
 export function collectSettings(

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { SimClock } from "../../../../test/support/harness/sim-clock.ts";
 import { type Logger, silentLogger } from "../../../base/contracts/logger.ts";
-import { MetricRegistry } from "../../observe/index.ts";
+import { MetricRegistry } from "../../telemetry/index.ts";
 import { streamMetrics } from "./stream-metrics.ts";
 
 const LOOP = "etcd_debugging_server_watch_send_loop_";

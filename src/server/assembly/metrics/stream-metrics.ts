@@ -3,8 +3,8 @@
 import type { Clock } from "../../../base/contracts/clock.ts";
 import type { Logger } from "../../../base/contracts/logger.ts";
 import type { StreamObserver } from "../../grpc/index.ts";
-import type { MetricRegistry } from "../../observe/index.ts";
 import type { SendingObserver } from "../../replica/index.ts";
+import type { MetricRegistry } from "../../telemetry/index.ts";
 
 const CALLER = "assembly/metrics/stream-metrics.ts";
 const FULL_LOG_INTERVAL_MS = 60_000;

@@ -95,7 +95,7 @@ const severities: Readonly<Record<LogThreshold, number>> = {
   fatal: 5,
 };
 
-const CALLER = "observe/logger.ts";
+const CALLER = "telemetry/logger.ts";
 /** Lost lines are reported at most this often. */
 const REPORT_MS = 10_000;
 
