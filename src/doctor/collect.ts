@@ -17,7 +17,7 @@ import {
   Poll,
   readAuthFacts,
   readClusterLoad,
-} from "../collector/index.ts";
+} from "../cluster-facts/index.ts";
 import type { CertificateFacts, Facts, MemberFacts } from "../core/diagnosis/index.ts";
 import { ownCertificates, presentedCertificate } from "./certificates.ts";
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { readAuthFacts } from "../../collector/index.ts";
+import { readAuthFacts } from "../../cluster-facts/index.ts";
 import { mixedClusterWarnings } from "../../core/diagnosis/index.ts";
 import { configuredPeerClient } from "../../server/assembly/index.ts";
 import type { ServerConfig } from "../../server/config/index.ts";

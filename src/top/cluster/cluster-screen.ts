@@ -2,7 +2,7 @@
 
 import { inContext } from "../../cli/contexts/suggested-commands.ts";
 import type { Client } from "../../client/index.ts";
-import type { ClusterState, Figures, MemberState, Weight } from "../../collector/index.ts";
+import type { ClusterState, Figures, MemberState, Weight } from "../../cluster-facts/index.ts";
 import type { Finding } from "../../core/diagnosis/index.ts";
 import { type Change, memberChange, type Power } from "../changes.ts";
 import { ListCursor } from "../list-cursor.ts";

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type ClusterState, isObserver, type MemberState } from "../../collector/index.ts";
+import { type ClusterState, isObserver, type MemberState } from "../../cluster-facts/index.ts";
 import { type Diagnosis, diagnose, type Finding } from "../../core/diagnosis/index.ts";
 import { type Row, row } from "../row.ts";
 import { wrapWords } from "../text.ts";

@@ -7,7 +7,7 @@ import {
   type Metrics,
   quotaOf,
   roleOf,
-} from "../../collector/index.ts";
+} from "../../cluster-facts/index.ts";
 import { redirectCause } from "../../core/diagnosis/index.ts";
 import { type Row, row } from "../row.ts";
 import {

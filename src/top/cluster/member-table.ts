@@ -8,7 +8,7 @@ import {
   quotaOf,
   roleOf,
   slowestWithin,
-} from "../../collector/index.ts";
+} from "../../cluster-facts/index.ts";
 import { LAG_SLOW, QUOTA_SHORT } from "../../core/diagnosis/index.ts";
 import type { Row, Span, Style } from "../row.ts";
 import {

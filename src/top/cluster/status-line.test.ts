@@ -10,8 +10,8 @@ import {
   status,
 } from "../../../test/integration/top/sample-cluster.ts";
 import { Member } from "../../api/gen/etcdserverpb.ts";
-import { ClusterState, type Metrics } from "../../collector/index.ts";
-import { parseMetrics } from "../../collector/metrics.ts";
+import { ClusterState, type Metrics } from "../../cluster-facts/index.ts";
+import { parseMetrics } from "../../cluster-facts/metrics.ts";
 import { response } from "../../core/diagnosis/testing/sample-facts.ts";
 import { clusterJson } from "./cluster-json.ts";
 import { memberDetails } from "./member-details.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { majorityOf } from "../../base/majority.ts";
-import type { ClusterState } from "../../collector/index.ts";
+import type { ClusterState } from "../../cluster-facts/index.ts";
 import {
   observes,
   spareVoters,

@@ -3,7 +3,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { Client } from "../../../src/client/index.ts";
-import { ClusterState, Poll } from "../../../src/collector/index.ts";
+import { ClusterState, Poll } from "../../../src/cluster-facts/index.ts";
 import { furtherScreens } from "../../../src/top/screens.ts";
 import { Top } from "../../../src/top/top.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
