@@ -4,7 +4,6 @@ import { CLUSTER_KEYS, META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { copyDirectory } from "../../base/copy-directory.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
-import { type ExportEdits, exportRows } from "../../convert/index.ts";
 import { decodeRequest } from "../../core/apply/index.ts";
 import { type Backend, openLmdbBackend } from "../../core/backend/index.ts";
 import { writeDatabase } from "../../core/etcd-db/index.ts";
@@ -13,6 +12,7 @@ import { type ConfState, EMPTY_CONF_STATE, type Entry, EntryType } from "../../c
 import { encodeMembershipV2, Snapshotter } from "../../core/snap/index.ts";
 import { lastValidSnapshot, readLog, Wal } from "../../core/wal/index.ts";
 import type { DataPaths } from "../../member/index.ts";
+import { type ExportEdits, exportRows } from "../../store-conversion/index.ts";
 import { OfflineError } from "../errors.ts";
 import type { ReportProgress } from "../progress.ts";
 import { requireSoundStore } from "../sound-store.ts";

@@ -5,7 +5,6 @@ import { equalBytes } from "../../base/bytes.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
-import { importRows } from "../../convert/index.ts";
 import {
   asApplied,
   fingerprintOf,
@@ -20,6 +19,7 @@ import type { StoredEvent } from "../../core/mvcc/index.ts";
 import { databasePosition } from "../../member/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { EntryReplayer } from "../../server/bootstrap/index.ts";
+import { importRows } from "../../store-conversion/index.ts";
 import { latestRevisionAt } from "../archive/absence.ts";
 import type { Catalog, ChainBase } from "../archive/catalog.ts";
 import type { Applied, ChainPart } from "../archive/chain-reader.ts";

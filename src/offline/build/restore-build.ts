@@ -6,7 +6,6 @@ import { silentLogger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { sha1 } from "../../base/sha1.ts";
-import { importRows } from "../../convert/index.ts";
 import { isRecordedTerm, type TimelineId } from "../../core/archive/index.ts";
 import { BoltError, BoltReader, type ByteSource } from "../../core/bolt/index.ts";
 import {
@@ -38,6 +37,7 @@ import {
 } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { systemClock } from "../../platform/system-clock.ts";
+import { importRows } from "../../store-conversion/index.ts";
 import type { ArchiveSource } from "../archive/choose-timeline.ts";
 import { checkHash, checkOutcome } from "../check/check-hash.ts";
 import { CountedSource, type ReportProgress } from "../progress.ts";

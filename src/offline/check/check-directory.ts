@@ -3,10 +3,10 @@
 import { join } from "node:path";
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import { goQuoteBytes } from "../../base/go-quote.ts";
-import { checkDerivedTables } from "../../convert/index.ts";
 import { CorruptionError, type LmdbFile } from "../../core/backend/index.ts";
 import { parseDatabaseFileName } from "../../core/snap/index.ts";
 import { completeLog } from "../../core/wal/index.ts";
+import { checkDerivedTables } from "../../store-conversion/index.ts";
 import { attempt } from "../disk-problem.ts";
 import { OfflineError } from "../errors.ts";
 import { Findings, REMEDY_RESTORE, remedyFor } from "../finding.ts";

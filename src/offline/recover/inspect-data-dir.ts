@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import { readSmallFile } from "../../base/small-file.ts";
-import { checkDerivedTables } from "../../convert/index.ts";
 import {
   CorruptionError,
   ETCD_TABLES,
@@ -15,6 +14,7 @@ import {
 import { compareEnds, type EntryId, endOf } from "../../core/recovery/index.ts";
 import { type LogRun, readRuns } from "../../core/wal/index.ts";
 import { dataPaths, originPath, readOrigin } from "../../member/index.ts";
+import { checkDerivedTables } from "../../store-conversion/index.ts";
 import { bigEndian } from "../check/check-position.ts";
 import {
   isOwnStore,

@@ -6,7 +6,6 @@
 
 import { META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
-import { verifyPages, verifyStore } from "../../convert/index.ts";
 import {
   type Backend,
   CorruptionError,
@@ -15,6 +14,7 @@ import {
   openMemoryBackend,
   readStore,
 } from "../../core/backend/index.ts";
+import { verifyPages, verifyStore } from "../../store-conversion/index.ts";
 import { CorruptDataDirError, type DataPaths, storeError } from "./data-dir.ts";
 
 /** A store's position in the WAL, its storage version and its members. */

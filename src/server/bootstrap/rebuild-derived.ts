@@ -4,9 +4,9 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
 import { errorText } from "../../base/error-text.ts";
-import { rebuildDerivedTables, verifyStore } from "../../convert/index.ts";
 import { type CorruptionError, corruptionIn } from "../../core/backend/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
+import { rebuildDerivedTables, verifyStore } from "../../store-conversion/index.ts";
 import { DataDirError, type DataPaths } from "./data-dir.ts";
 
 const CALLER = "bootstrap/rebuild-derived.ts";

@@ -3,12 +3,12 @@
 import { join } from "node:path";
 import type { Disk } from "../../../base/contracts/disk.ts";
 import { DIRECTORY_MODE } from "../../../base/file-modes.ts";
-import { type ImportDependencies, importRows } from "../../../convert/index.ts";
 import { openLmdbBackend } from "../../../core/backend/index.ts";
 import { BoltError } from "../../../core/bolt/index.ts";
 import { EtcdDbError, unfinishedBumpEdits } from "../../../core/etcd-db/index.ts";
 import { databaseFileName } from "../../../core/snap/index.ts";
 import { Wal } from "../../../core/wal/index.ts";
+import { type ImportDependencies, importRows } from "../../../store-conversion/index.ts";
 import { rescue } from "../check-position.ts";
 import { DataDirError, type DataPaths } from "../data-dir.ts";
 import { corrupt, type GoDatabase, openGoDatabase } from "./go-database.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type ExportForm, StoreExport } from "../../../convert/index.ts";
 import { type Backend, spaceLeft } from "../../../core/backend/index.ts";
+import { type ExportForm, StoreExport } from "../../../store-conversion/index.ts";
 import type { DataPaths } from "../../bootstrap/index.ts";
 import type { Member } from "../../replica/index.ts";
 import type { StateStream } from "./snapshot-post.ts";

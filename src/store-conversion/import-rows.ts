@@ -23,7 +23,7 @@ import { KeyRowImporter } from "../core/mvcc/index.ts";
 import { ImportStore } from "./import-store.ts";
 import { StagedRows } from "./staged-rows.ts";
 
-const CALLER = "convert/import-rows.ts";
+const CALLER = "store-conversion/import-rows.ts";
 const PROGRESS_INTERVAL_MS = 2000;
 
 /** After this many rows the loop gets a turn, for signals and to report progress. */
