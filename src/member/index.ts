@@ -3,40 +3,6 @@
 // The fixed properties of a member: its identity, its paths, and the first log of its cluster. The
 // server uses them to found members, the offline program to restore them.
 
-export {
-  ARCHIVE_NAME,
-  archiveDirectory,
-  archiveSegmentName,
-  listArchive,
-  type SegmentFile,
-  segmentAt,
-  segmentNamesFrom,
-  snapshotMarkerDirectory,
-} from "./archive-files.ts";
-export {
-  backupName,
-  backupNameWith,
-  backupsAmong,
-  backupTime,
-  ENCRYPTED_SUFFIX,
-  isEncrypted,
-  objectRecordIn,
-  objectRecordName,
-  positionInName,
-} from "./backup-files.ts";
-export {
-  databasePosition,
-  listBackups,
-  RECORDS_NAME,
-  readRecord,
-  recordPath,
-  recordsDirectory,
-  snapshotRevision,
-  storedHash,
-  uncheckedRecord,
-  uploadName,
-  writeRecord,
-} from "./backup-records.ts";
 export { type DataPaths, dataPaths, recorderPaths } from "./data-paths.ts";
 export {
   bootstrapCluster,

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { basename, dirname, join, resolve } from "node:path";
-import type { Disk } from "../base/contracts/disk.ts";
-import type { BackupRecord } from "../core/archive/index.ts";
-import type { ByteSource } from "../core/bolt/index.ts";
 import {
   backupsAmong,
   backupTime,
@@ -14,10 +11,13 @@ import {
   snapshotRevision,
   storedHash,
   uncheckedRecord,
-} from "../member/index.ts";
+} from "../backup-layout/index.ts";
+import type { Disk } from "../base/contracts/disk.ts";
+import type { BackupRecord } from "../core/archive/index.ts";
+import type { ByteSource } from "../core/bolt/index.ts";
 import { OfflineError } from "./errors.ts";
 
-export { ENCRYPTED_SUFFIX, isEncrypted } from "../member/index.ts";
+export { ENCRYPTED_SUFFIX, isEncrypted } from "../backup-layout/index.ts";
 
 /** What a snapshot file, its name and its record say about it. Nothing is verified. */
 export interface BackupInfo {

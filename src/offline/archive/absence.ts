@@ -4,9 +4,9 @@
 // For example, it stops at revision 10 at 12:00, and catches up to revision 50 at 12:10. A replay to 12:05
 // ends at revision 10, although the cluster had any revision from 10 to 50 then.
 
+import type { SegmentFile } from "../../backup-layout/index.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { hasNext, type Position } from "../../core/archive/index.ts";
-import type { SegmentFile } from "../../member/index.ts";
 import type { ArchiveSource } from "./choose-timeline.ts";
 import { SegmentCache } from "./segment-cache.ts";
 

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { joinBucketUrl } from "../../base/bucket-url.ts";
-import { errorText } from "../../base/error-text.ts";
-import type { ByteSource } from "../../core/bolt/index.ts";
 import {
   ARCHIVE_NAME,
   backupsAmong,
@@ -10,7 +7,10 @@ import {
   positionInName,
   RECORDS_NAME,
   snapshotRevision,
-} from "../../member/index.ts";
+} from "../../backup-layout/index.ts";
+import { joinBucketUrl } from "../../base/bucket-url.ts";
+import { errorText } from "../../base/error-text.ts";
+import type { ByteSource } from "../../core/bolt/index.ts";
 import type { BackupInfo, Listing } from "../backups.ts";
 import { BucketFailure } from "../errors.ts";
 

@@ -3,6 +3,17 @@
 // What a backup directory or a bucket can restore. Needs no key, and reads no segment.
 
 import { basename, resolve } from "node:path";
+import {
+  archiveDirectory,
+  databasePosition,
+  listArchive,
+  objectRecordIn,
+  positionInName,
+  recordsDirectory,
+  type SegmentFile,
+  segmentAt,
+  snapshotMarkerDirectory,
+} from "../../backup-layout/index.ts";
 import { isBucketUrl } from "../../base/bucket-url.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { errorText } from "../../base/error-text.ts";
@@ -20,20 +31,7 @@ import {
   withWindows,
 } from "../../core/archive/index.ts";
 import { BoltReader, type ByteSource } from "../../core/bolt/index.ts";
-import {
-  archiveDirectory,
-  databasePosition,
-  decodeOrigin,
-  isOriginRecord,
-  listArchive,
-  objectRecordIn,
-  positionInName,
-  type RecordedOrigin,
-  recordsDirectory,
-  type SegmentFile,
-  segmentAt,
-  snapshotMarkerDirectory,
-} from "../../member/index.ts";
+import { decodeOrigin, isOriginRecord, type RecordedOrigin } from "../../member/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { type BackupInfo, backupsIn, isTruncated, type Listing } from "../backups.ts";
 

@@ -14,6 +14,7 @@
 // written to the timeline: the chain ends there unless the user has selected a branch. Each member notes
 // its own times, so an entry counts as applied by a target time if any member had applied it by then.
 
+import type { SegmentFile } from "../../backup-layout/index.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import {
@@ -25,7 +26,6 @@ import {
   type TimeMark,
 } from "../../core/archive/index.ts";
 import type { Entry } from "../../core/raft/index.ts";
-import type { SegmentFile } from "../../member/index.ts";
 import { OfflineError } from "../errors.ts";
 import type { Catalog, ChainBase } from "./catalog.ts";
 import type { ChosenTimeline } from "./choose-timeline.ts";

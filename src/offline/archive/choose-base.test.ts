@@ -2,9 +2,9 @@
 
 import { expect, test, vi } from "vitest";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
+import { archiveSegmentName, backupNameWith } from "../../backup-layout/index.ts";
 import { encodeSegment, fingerprintOf } from "../../core/archive/index.ts";
 import { EntryType } from "../../core/raft/index.ts";
-import { archiveSegmentName, backupNameWith } from "../../member/index.ts";
 import { BucketError } from "../../platform/s3-error.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { BucketFailure } from "../errors.ts";

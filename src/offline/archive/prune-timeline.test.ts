@@ -9,8 +9,8 @@ import {
   backupName,
   backupNameWith,
   objectRecordName,
-  originRecordName,
-} from "../../member/index.ts";
+} from "../../backup-layout/index.ts";
+import { originRecordName } from "../../member/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { readCatalog } from "./catalog.ts";
 import { filesToPrune } from "./prune-timeline.ts";

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { basename } from "node:path";
+import { objectRecordIn, positionInName } from "../../backup-layout/index.ts";
 import { prunableFromMs } from "../../core/archive/index.ts";
-import { objectRecordIn, originRecordName, positionInName } from "../../member/index.ts";
+import { originRecordName } from "../../member/index.ts";
 import { OfflineError } from "../errors.ts";
 import type { Catalog } from "./catalog.ts";
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { basename } from "node:path";
+import { ENCRYPTED_SUFFIX, type SegmentFile } from "../../backup-layout/index.ts";
 import { isBucketUrl } from "../../base/bucket-url.ts";
 import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import { decodeSegment, type SegmentBody, SegmentError } from "../../core/archive/index.ts";
-import { ENCRYPTED_SUFFIX, type SegmentFile } from "../../member/index.ts";
 import { BucketError } from "../../platform/s3-error.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { BucketFailure, OfflineError } from "../errors.ts";

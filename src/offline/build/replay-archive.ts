@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { join } from "node:path";
+import { databasePosition } from "../../backup-layout/index.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
@@ -16,7 +17,6 @@ import {
 import { type Backend, lmdbFormat, openLmdbBackend } from "../../core/backend/index.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
 import type { StoredEvent } from "../../core/mvcc/index.ts";
-import { databasePosition } from "../../member/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { EntryReplayer } from "../../server/bootstrap/index.ts";
 import { importRows } from "../../store-conversion/index.ts";

@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { basename, dirname, join } from "node:path";
+import {
+  databasePosition,
+  positionInName,
+  readRecord,
+  snapshotRevision,
+  storedHash,
+} from "../../backup-layout/index.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
@@ -24,15 +31,10 @@ import { Wal } from "../../core/wal/index.ts";
 import {
   bootstrapCluster,
   type DataPaths,
-  databasePosition,
   encodeMetadata,
   type Founding,
   type InitialMember,
   originPath,
-  positionInName,
-  readRecord,
-  snapshotRevision,
-  storedHash,
   writeOrigin,
 } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";

@@ -4,11 +4,16 @@ import { basename } from "node:path";
 import { expect, test } from "vitest";
 import { crashEverywhere } from "../../../test/support/harness/every-crash.ts";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
+import {
+  backupNameWith,
+  listArchive,
+  listBackups,
+  writeRecord,
+} from "../../backup-layout/index.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { decodeSegment } from "../../core/archive/index.ts";
 import { EMPTY_CONF_STATE } from "../../core/raft/index.ts";
 import { listSegments, Wal } from "../../core/wal/index.ts";
-import { backupNameWith, listArchive, listBackups, writeRecord } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { ArchiveWriter } from "./archive-writer.ts";
 import { Retention } from "./retention.ts";

@@ -14,6 +14,14 @@
 import { randomUUID } from "node:crypto";
 import { basename, join } from "node:path";
 import { setImmediate } from "node:timers/promises";
+import {
+  archiveDirectory,
+  archiveSegmentName,
+  ENCRYPTED_SUFFIX,
+  listArchive,
+  type SegmentFile,
+  snapshotMarkerDirectory,
+} from "../../backup-layout/index.ts";
 import type { CreateDigest } from "../../base/contracts/digest.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
@@ -30,15 +38,7 @@ import {
 } from "../../core/archive/index.ts";
 import type { Entry } from "../../core/raft/index.ts";
 import { WalTail } from "../../core/wal/index.ts";
-import {
-  archiveDirectory,
-  archiveSegmentName,
-  ENCRYPTED_SUFFIX,
-  type Identity,
-  listArchive,
-  type SegmentFile,
-  snapshotMarkerDirectory,
-} from "../../member/index.ts";
+import type { Identity } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
 import { mayUpload, pendingDirectory, requireRecipients, spaceAdvice } from "./own-files.ts";
 import type { Retention } from "./retention.ts";

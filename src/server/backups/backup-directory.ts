@@ -1,6 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { join } from "node:path";
+import {
+  backupName,
+  backupNameWith,
+  backupTime,
+  ENCRYPTED_SUFFIX,
+  listArchive,
+  listBackups,
+  recordPath,
+  recordsDirectory,
+  snapshotMarkerDirectory,
+  uploadName,
+  writeRecord,
+} from "../../backup-layout/index.ts";
 import type { Digest } from "../../base/contracts/digest.ts";
 import {
   type Disk,
@@ -23,23 +36,12 @@ import {
   tipsOf,
 } from "../../core/archive/index.ts";
 import {
-  backupName,
-  backupNameWith,
-  backupTime,
-  ENCRYPTED_SUFFIX,
   type Identity,
   isOriginRecord,
-  listArchive,
-  listBackups,
   originRecordName,
   type RecordedOrigin,
   readOrigin,
-  recordPath,
-  recordsDirectory,
-  snapshotMarkerDirectory,
-  uploadName,
   writeOrigin,
-  writeRecord,
 } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
 import type { BackupSource, BackupStore, PendingBackup } from "./backup-store.ts";

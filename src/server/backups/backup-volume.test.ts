@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { hangingFile } from "../../../test/support/harness/hanging-file.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
+import { backupName, recordPath, recordsDirectory } from "../../backup-layout/index.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
-import { backupName, dataPaths, recordPath, recordsDirectory } from "../../member/index.ts";
+import { dataPaths } from "../../member/index.ts";
 import { BackupStatus } from "./backup-status.ts";
 import { BackupVolume } from "./backup-volume.ts";
 

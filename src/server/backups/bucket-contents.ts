@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { basename } from "node:path";
-import { joinBucketUrl } from "../../base/bucket-url.ts";
-import { endOf, type LogEnd, type TimelineId, TimelineSpans } from "../../core/archive/index.ts";
 import {
   ARCHIVE_NAME,
   archiveDirectory,
   backupTime,
   objectRecordIn,
-  originRecordName,
   positionInName,
   RECORDS_NAME,
   segmentAt,
   segmentNamesFrom,
-} from "../../member/index.ts";
+} from "../../backup-layout/index.ts";
+import { joinBucketUrl } from "../../base/bucket-url.ts";
+import { endOf, type LogEnd, type TimelineId, TimelineSpans } from "../../core/archive/index.ts";
+import { originRecordName } from "../../member/index.ts";
 import type * as s3 from "../../platform/s3.ts";
 import type { BackupConfig } from "../config/index.ts";
 import { requireRecipients } from "./own-files.ts";

@@ -19,6 +19,17 @@
 // is deleted, and the member moves to a new timeline. ADR 48 and 49 have the invariants.
 
 import { basename, dirname, join } from "node:path";
+import {
+  ARCHIVE_NAME,
+  archiveDirectory,
+  objectRecordName,
+  positionInName,
+  RECORDS_NAME,
+  recordsDirectory,
+  type SegmentFile,
+  segmentAt,
+  uploadName,
+} from "../../backup-layout/index.ts";
 import { joinBucketUrl } from "../../base/bucket-url.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
@@ -37,19 +48,7 @@ import {
   type TimelineId,
   type TimelineSpans,
 } from "../../core/archive/index.ts";
-import {
-  ARCHIVE_NAME,
-  archiveDirectory,
-  objectRecordName,
-  originRecordName,
-  positionInName,
-  RECORDS_NAME,
-  type RecordedOrigin,
-  recordsDirectory,
-  type SegmentFile,
-  segmentAt,
-  uploadName,
-} from "../../member/index.ts";
+import { originRecordName, type RecordedOrigin } from "../../member/index.ts";
 import type * as s3 from "../../platform/s3.ts";
 import { BucketError } from "../../platform/s3-error.ts";
 import {

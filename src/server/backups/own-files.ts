@@ -3,6 +3,13 @@
 // The files of one timeline in a backup directory, which other timelines may share.
 
 import { join } from "node:path";
+import {
+  archiveDirectory,
+  isEncrypted,
+  listArchive,
+  listBackups,
+  type SegmentFile,
+} from "../../backup-layout/index.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import {
   ownBackups,
@@ -10,13 +17,6 @@ import {
   type TimelineId,
   withSuperseded,
 } from "../../core/archive/index.ts";
-import {
-  archiveDirectory,
-  isEncrypted,
-  listArchive,
-  listBackups,
-  type SegmentFile,
-} from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
 
 /** The oldest first. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { basename, join } from "node:path";
+import { archiveDirectory, recordPath, type SegmentFile } from "../../backup-layout/index.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
@@ -11,7 +12,6 @@ import {
   type RecordedBackup,
   type TimelineId,
 } from "../../core/archive/index.ts";
-import { archiveDirectory, recordPath, type SegmentFile } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
 import { backupsOf, mayUpload, pendingDirectory, segmentsOf } from "./own-files.ts";
 

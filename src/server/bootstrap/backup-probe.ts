@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { backupsAmong } from "../../backup-layout/index.ts";
 import { settlesWithin } from "../../base/contracts/timers.ts";
 import { errorCode } from "../../base/system-error.ts";
 import type { LocalData } from "../../core/recovery/index.ts";
-import { backupsAmong } from "../../member/index.ts";
 import { createFileReader } from "../../platform/file-reader.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
 

@@ -17,8 +17,8 @@ import {
   archiveSegmentName,
   backupNameWith,
   objectRecordName,
-  originRecordName,
-} from "../../../src/member/index.ts";
+} from "../../../src/backup-layout/index.ts";
+import { originRecordName } from "../../../src/member/index.ts";
 import { prepareVolume } from "../../../src/statefulset/prepare.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { readMetric } from "../../support/harness/metrics.ts";

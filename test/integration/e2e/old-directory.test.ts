@@ -8,17 +8,16 @@ import { linkSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterService, KVService } from "../../../src/api/gen/etcdserverpb.ts";
-import type { RecordedBackup } from "../../../src/core/archive/index.ts";
 import {
   archiveSegmentName,
   backupNameWith,
   listArchive,
   listBackups,
-  originRecordName,
   recordsDirectory,
-  writeOrigin,
   writeRecord,
-} from "../../../src/member/index.ts";
+} from "../../../src/backup-layout/index.ts";
+import type { RecordedBackup } from "../../../src/core/archive/index.ts";
+import { originRecordName, writeOrigin } from "../../../src/member/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";

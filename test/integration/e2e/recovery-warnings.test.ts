@@ -3,13 +3,13 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { WARNING_LEASES_MAX } from "../../../src/cli/keys/undo-plan.ts";
-import { utilProgram } from "../../../src/commands/util/index.ts";
 import {
   archiveSegmentName,
   listArchive,
   snapshotMarkerDirectory,
-} from "../../../src/member/index.ts";
+} from "../../../src/backup-layout/index.ts";
+import { WARNING_LEASES_MAX } from "../../../src/cli/keys/undo-plan.ts";
+import { utilProgram } from "../../../src/commands/util/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { readMetric } from "../../support/harness/metrics.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";

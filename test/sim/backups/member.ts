@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { basename } from "node:path";
+import { positionInName, segmentAt } from "../../../src/backup-layout/index.ts";
 import { silentLogger as logger } from "../../../src/base/contracts/logger.ts";
 import { BucketLag, type LogEnd } from "../../../src/core/archive/index.ts";
-import { positionInName, segmentAt } from "../../../src/member/index.ts";
 import { createSha256 as digest } from "../../../src/platform/sha256.ts";
 import { systemTimers as timers } from "../../../src/platform/system-timers.ts";
 import { ArchiveWriter } from "../../../src/server/backups/archive-writer.ts";

@@ -5,14 +5,9 @@
 
 import { basename } from "node:path";
 import { setImmediate } from "node:timers/promises";
+import { backupTime, positionInName, segmentAt } from "../../../src/backup-layout/index.ts";
 import { fingerprintOf, REVISIONS_AHEAD } from "../../../src/core/archive/index.ts";
-import {
-  backupTime,
-  originPath,
-  positionInName,
-  segmentAt,
-  writeOrigin,
-} from "../../../src/member/index.ts";
+import { originPath, writeOrigin } from "../../../src/member/index.ts";
 import { readCatalog } from "../../../src/offline/archive/catalog.ts";
 import { chainsTo } from "../../../src/offline/archive/choose-base.ts";
 import { chooseTimeline } from "../../../src/offline/archive/choose-timeline.ts";
