@@ -6,18 +6,18 @@ import { printable } from "../base/terminal-text.ts";
 import {
   type CheckResult,
   type Diagnosis,
-  type Finding,
+  type DoctorFinding,
   titleOf,
 } from "../core/diagnosis/index.ts";
 
 /** Findings that need the same steps, as one. */
-export interface Section extends Omit<Finding, "evidence"> {
+export interface Section extends Omit<DoctorFinding, "evidence"> {
   readonly title: string;
   readonly evidence: readonly string[];
 }
 
 /** The distinct texts of some findings, each with the members that it is about. */
-function byText(findings: readonly Finding[], textOf: (finding: Finding) => string) {
+function byText(findings: readonly DoctorFinding[], textOf: (finding: DoctorFinding) => string) {
   return [...Map.groupBy(findings, textOf)].map(([text, group]) => {
     return { text, names: [...new Set(group.flatMap(({ member }) => member?.name ?? []))] };
   });
@@ -34,7 +34,7 @@ export function sectionsOf({ findings }: Diagnosis): Section[] {
     const evidence = byText(group, (finding) => finding.evidence).map(({ text, names }, _, all) =>
       all.length > 1 && names.length > 0 ? `${names.join(", ")}: ${text}` : text,
     );
-    const first = group[0] as Finding;
+    const first = group[0] as DoctorFinding;
     return { ...first, title: `${first.severity.toUpperCase()}: ${titles.join("; ")}`, evidence };
   });
 }

@@ -4,7 +4,7 @@
 export type Severity = "warning" | "error";
 
 /** A problem in a member's files: place, cause and remedy. */
-export interface Finding {
+export interface FileFinding {
   readonly severity: Severity;
   /** Path of the file or directory. */
   readonly file: string;
@@ -21,11 +21,11 @@ export const FINDINGS_MAX = 200;
 
 /** Collects findings in the order in which they are made. */
 export class Findings {
-  readonly #list: Finding[] = [];
+  readonly #list: FileFinding[] = [];
   #errors = 0;
   #warnings = 0;
 
-  get list(): readonly Finding[] {
+  get list(): readonly FileFinding[] {
     return this.#list;
   }
   get errors(): number {
@@ -35,7 +35,7 @@ export class Findings {
     return this.#warnings;
   }
 
-  add(finding: Finding): void {
+  add(finding: FileFinding): void {
     if (finding.severity === "error") this.#errors++;
     else this.#warnings++;
     if (this.#list.length < FINDINGS_MAX) this.#list.push(finding);
@@ -51,7 +51,7 @@ export class Findings {
 }
 
 /** `<file> at offset <n> (record <n>)`, as far as known. */
-export function findingPosition({ file, offset, record }: Finding): string {
+export function findingPosition({ file, offset, record }: FileFinding): string {
   const at = offset === undefined ? "" : ` at offset ${offset}`;
   return `${file}${at}${record === undefined ? "" : ` (record ${record})`}`;
 }

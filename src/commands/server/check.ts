@@ -2,7 +2,7 @@
 
 import { errorText } from "../../base/error-text.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
-import type { Finding } from "../../server/assembly/index.ts";
+import type { PreflightFinding } from "../../server/assembly/index.ts";
 import {
   type ConfigReport,
   type ConfigRow,
@@ -11,7 +11,7 @@ import {
 } from "../../server/config/index.ts";
 
 /** What only this machine and its peers show. */
-async function examine(config: ServerConfig): Promise<readonly Finding[]> {
+async function examine(config: ServerConfig): Promise<readonly PreflightFinding[]> {
   try {
     requireServerPlatform();
   } catch (error) {
@@ -22,7 +22,7 @@ async function examine(config: ServerConfig): Promise<readonly Finding[]> {
   );
   const problems = await startProblems(config);
   // Unreadable directories or certificates would fail these checks in the same way.
-  const migration = await migrationFindings(config).catch((error: unknown): Finding[] => [
+  const migration = await migrationFindings(config).catch((error: unknown): PreflightFinding[] => [
     { level: "warning", text: `the checks for a migration from etcd failed: ${errorText(error)}` },
   ]);
   return [
@@ -39,7 +39,7 @@ export async function answerConfigQuestion(
 ): Promise<number> {
   const { rows, config } = report;
   const found = config === undefined ? [] : await examine(config);
-  const texts = (wanted: Finding["level"]): string[] =>
+  const texts = (wanted: PreflightFinding["level"]): string[] =>
     found.filter(({ level }) => level === wanted).map(({ text }) => text);
   const warnings = [...report.warnings, ...texts("warning")];
   const problems = [...report.problems, ...texts("problem")];

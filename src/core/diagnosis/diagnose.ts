@@ -5,8 +5,8 @@ import * as availability from "./availability.ts";
 import * as configuration from "./configuration.ts";
 import type { Facts } from "./facts.ts";
 import {
+  type DoctorFinding,
   endpointsFlag,
-  type Finding,
   isFinding,
   isOutside,
   type NotChecked,
@@ -76,7 +76,7 @@ export interface Diagnosis {
   /** Why nothing is known about the members; empty otherwise. */
   readonly problem: string;
   /** The most severe first. */
-  readonly findings: readonly (Finding & { readonly check: string })[];
+  readonly findings: readonly (DoctorFinding & { readonly check: string })[];
   readonly checks: readonly CheckResult[];
 }
 
@@ -100,7 +100,7 @@ const withTimeout = (command: string): string =>
   /^etcdx ctl (defrag|compaction)\b/.test(command) ? `${command} --command-timeout=10m` : command;
 
 /** Makes the commands of a finding name an endpoint, so that they cannot reach another cluster. */
-function addressed(finding: Finding, facts: Facts): Finding {
+function addressed(finding: DoctorFinding, facts: Facts): DoctorFinding {
   // The flag comes last, except that the prefix of `du` follows `--`.
   const address = (command: string): string =>
     /^etcdx (ctl|top)\b/.test(command) && !/^[^']* --endpoints=/.test(command)
@@ -139,7 +139,7 @@ export function diagnose(all: Facts): Diagnosis {
   const hung = hungTransfers(all);
   const transfers = hung.length > 0 && { transfers: [() => hung] };
   const backups = all.protection && { protection: [protection] };
-  const findings: (Finding & { check: string })[] = [];
+  const findings: (DoctorFinding & { check: string })[] = [];
   const checks = Object.entries({ ...transfers, ...backups, ...chosen }).map(
     ([check, rules]): CheckResult => {
       const outcomes = outcomesOf(check, rules, check === "migration" ? all : facts);

@@ -6,7 +6,7 @@ import type { Facts, MemberFacts } from "./facts.ts";
 
 export type Severity = "critical" | "warning" | "info";
 
-export interface Finding {
+export interface DoctorFinding {
   readonly severity: Severity;
   /** Undefined if it concerns the cluster. */
   readonly member?: MemberFacts | undefined;
@@ -39,9 +39,9 @@ export const PASSED = "passed";
 export const unknown = (reason: string): NotChecked => ({ status: "unknown", reason });
 export const skipped = (reason: string): NotChecked => ({ status: "skipped", reason });
 
-export type Outcome = typeof PASSED | Finding | NotChecked;
+export type Outcome = typeof PASSED | DoctorFinding | NotChecked;
 
-export const isFinding = (outcome: Outcome): outcome is Finding =>
+export const isFinding = (outcome: Outcome): outcome is DoctorFinding =>
   outcome !== PASSED && "severity" in outcome;
 
 /** Gives one outcome, or one for each thing that it has examined. An empty list is no pass. */
@@ -55,7 +55,7 @@ export const isEtcd = ({ metrics }: MemberFacts): boolean => metrics?.isEtcdx ==
 export const servesReads = ({ reads }: MemberFacts): boolean => Boolean(reads?.ms.length);
 export const namesOf = (members: readonly MemberFacts[]): string =>
   members.map(({ name }) => name).join(", ");
-export const titleOf = ({ member, summary }: Finding): string =>
+export const titleOf = ({ member, summary }: DoctorFinding): string =>
   member === undefined ? summary : `${member.name} ${summary}`;
 export const votersOf = ({ members }: Facts): MemberFacts[] =>
   members.filter(({ isLearner }) => !isLearner);
@@ -88,7 +88,7 @@ export function endpointsFlag(facts: Facts, memberId?: string): string {
 }
 
 /** A remedy that needs a quorum; undefined while there is none. */
-export function ifCommits(facts: Facts, text: string, command: string): Finding["remedy"] {
+export function ifCommits(facts: Facts, text: string, command: string): DoctorFinding["remedy"] {
   return canCommit(facts) ? { text, command } : undefined;
 }
 

@@ -14,7 +14,7 @@ export {
   type MetricFacts,
   type ProtectionFacts,
 } from "./facts.ts";
-export { type Finding, spareVoters, titleOf, votersOf } from "./finding.ts";
+export { type DoctorFinding, spareVoters, titleOf, votersOf } from "./finding.ts";
 export { hasAmbiguousOrder, mixedClusterWarnings, ROLES_NAMED_MAX } from "./mixed-cluster.ts";
 export { observes, withoutObservers } from "./observers.ts";
 export { redirectCause } from "./redirect.ts";

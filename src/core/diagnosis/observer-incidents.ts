@@ -4,10 +4,17 @@
 
 import { shellWord } from "../../base/shell-word.ts";
 import type { Facts } from "./facts.ts";
-import { type Finding, ifCommits, isEtcd, isUp, MEMBER_LIST, spareVoters } from "./finding.ts";
+import {
+  type DoctorFinding,
+  ifCommits,
+  isEtcd,
+  isUp,
+  MEMBER_LIST,
+  spareVoters,
+} from "./finding.ts";
 
 /** A new member exits unless its `--initial-cluster` has every member, and an inventory has no observer. */
-export function blockedJoins(facts: Facts): Finding[] {
+export function blockedJoins(facts: Facts): DoctorFinding[] {
   const observers = facts.members.filter(({ isObserver }) => isObserver);
   const [first] = observers;
   if (first === undefined) return [];
@@ -31,9 +38,9 @@ export function blockedJoins(facts: Facts): Finding[] {
 }
 
 /** etcd keeps a read transaction open until a Raft snapshot is sent, and a defragmentation waits for it. */
-export function hungTransfers({ leader, members, blockedTransfers = [] }: Facts): Finding[] {
+export function hungTransfers({ leader, members, blockedTransfers = [] }: Facts): DoctorFinding[] {
   const memberOf = (id: string) => members.find((member) => member.id === id);
-  const finding = (from: string, to: string, isBlocked: boolean): Finding => {
+  const finding = (from: string, to: string, isBlocked: boolean): DoctorFinding => {
     const [sender, receiver] = [memberOf(from)?.name ?? `member ${from}`, memberOf(to)];
     const target = receiver ? `${receiver.name} at ${receiver.peerUrl}` : `member ${to}`;
     return {

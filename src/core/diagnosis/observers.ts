@@ -8,8 +8,8 @@ import { shellWord } from "../../base/shell-word.ts";
 import { certificates } from "./configuration.ts";
 import type { Facts, MemberFacts, MetricFacts } from "./facts.ts";
 import {
+  type DoctorFinding,
   eachWith,
-  type Finding,
   ifCommits,
   isFinding,
   isUp,
@@ -89,7 +89,7 @@ function* outcomesOf(member: MemberFacts, facts: Facts): Generator<Outcome> {
   else yield skipped(`for the report of ${member.name}, add its client URL to --endpoints`);
 }
 
-function down({ id }: MemberFacts, facts: Facts): Finding {
+function down({ id }: MemberFacts, facts: Facts): DoctorFinding {
   const remove = `etcdx ctl member remove ${shellWord(id)}`;
   return {
     ...STEPS,
@@ -105,7 +105,7 @@ function down({ id }: MemberFacts, facts: Facts): Finding {
   };
 }
 
-function* oddVoters({ metrics }: MemberFacts): Generator<Finding> {
+function* oddVoters({ metrics }: MemberFacts): Generator<DoctorFinding> {
   const names = metrics?.observer?.oddVoters.join(", ");
   if (!names) return;
   yield {
@@ -118,7 +118,11 @@ function* oddVoters({ metrics }: MemberFacts): Generator<Finding> {
   };
 }
 
-function* reported(report: Report, backupMs: number | undefined, atMs: number): Generator<Finding> {
+function* reported(
+  report: Report,
+  backupMs: number | undefined,
+  atMs: number,
+): Generator<DoctorFinding> {
   const { lagMs } = report;
   const restorableMs = report.restorableMs || backupMs;
   const restore = restorableMs
@@ -145,7 +149,7 @@ function* reported(report: Report, backupMs: number | undefined, atMs: number): 
   };
 }
 
-function compared(report: Report, difference: string | undefined, facts: Facts): Finding {
+function compared(report: Report, difference: string | undefined, facts: Facts): DoctorFinding {
   const { comparisons, equalMs, equalRevisions, peakBytes } = report;
   const { equal, different, notMade } = comparisons;
   const run = `the same data as the voters for ${spanText(equalMs)} and ${countText(equalRevisions)} revisions`;

@@ -5,10 +5,10 @@
 import { spanText } from "../../base/quantity-text.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import type { Facts, ProtectionFacts } from "./facts.ts";
-import type { Finding, Rule } from "./finding.ts";
+import type { DoctorFinding, Rule } from "./finding.ts";
 import { isStale } from "./upkeep.ts";
 
-type Problem = Pick<Finding, "severity" | "summary" | "evidence" | "advice">;
+type Problem = Pick<DoctorFinding, "severity" | "summary" | "evidence" | "advice">;
 type Timeline = NonNullable<ProtectionFacts["timeline"]>;
 
 const SEE_LOG =

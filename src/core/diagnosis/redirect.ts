@@ -3,7 +3,7 @@
 // Redirecting clients is a member's response to a fault, not a second problem. The rules for disks,
 // links and lag take it as evidence, and their finding mentions it.
 
-import type { Finding } from "./finding.ts";
+import type { DoctorFinding } from "./finding.ts";
 
 /** By the label `reason` of `etcdx_redirecting_clients`. */
 const CAUSES = new Map([
@@ -18,7 +18,7 @@ const CHECKS_OF_CAUSES = ["disks", "links", "lag"];
 /** A reason that a later release has added is shown as it is. */
 export const redirectCause = (reason: string): string => CAUSES.get(reason) ?? reason;
 
-export function withRedirect(finding: Finding, check: string): Finding {
+export function withRedirect(finding: DoctorFinding, check: string): DoctorFinding {
   const reason = finding.member?.metrics?.redirectReason;
   if (reason === undefined || !CHECKS_OF_CAUSES.includes(check)) return finding;
   return {

@@ -17,9 +17,9 @@ import {
 import type { Facts, MemberFacts } from "./facts.ts";
 import {
   canCommit,
+  type DoctorFinding,
   eachWith,
   endpointsFlag,
-  type Finding,
   ifCommits,
   isEtcd,
   isUp,
@@ -200,7 +200,7 @@ function shortage(facts: Facts, member: MemberFacts) {
  * The disk guard counts buffered writes, so its alarm can end the shortage that it reports. A disk on which
  * it can act is therefore named, whatever it reports now.
  */
-function withSmallDisk({ members }: Facts, finding: Finding): Finding {
+function withSmallDisk({ members }: Facts, finding: DoctorFinding): DoctorFinding {
   const small = [finding.member, ...members].find(
     (each) => freeOf(each?.metrics?.disk) < DISK_FULL_BYTES,
   );
@@ -219,7 +219,7 @@ export const alarms: Rule = (facts) => {
     members.flatMap(({ id, alarms }) => alarms.map((name) => ({ memberId: id, name })));
   if (all.length === 0) return members.some(isUp) ? PASSED : unknown("no status from any member");
   const brief = (): string => `alarm ${[...new Set(all.map(({ name }) => name))].join(" and ")}`;
-  const findingOf = (memberId: string, name: string): Finding => {
+  const findingOf = (memberId: string, name: string): DoctorFinding => {
     const member = members.find(({ id }) => id === memberId);
     const alarm = { severity: "critical", member, brief, isAlarm: true } as const;
     const isCorrupt = name === "CORRUPT";
@@ -242,7 +242,7 @@ export const alarms: Rule = (facts) => {
   });
 };
 
-export const divergence = ({ members, diverged }: Facts): Finding[] =>
+export const divergence = ({ members, diverged }: Facts): DoctorFinding[] =>
   members
     .filter(({ name }) => diverged?.includes(name))
     .map((member) => ({

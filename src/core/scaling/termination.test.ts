@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { majorityOf } from "../../base/majority.ts";
-import { type Finding, type TerminationView, terminationStep } from "./termination.ts";
+import { type TerminationState, type TerminationView, terminationStep } from "./termination.ts";
 
 const HEALTHY: TerminationView = {
   own: 1,
@@ -41,7 +41,7 @@ test.each([3, 4, 5])("of %i voters, those that ever stop leave a quorum", (voter
 const ALL_TERMINATING = { terminating: [0, 1, 2], notTerminating: [] };
 const ALONE = { ready: [1], notTerminating: [] };
 
-test.each<[string, Finding, Partial<TerminationView>]>([
+test.each<[string, TerminationState, Partial<TerminationView>]>([
   ["all respond", "replaceable", {}],
   ["it is the only voter", "replaceable", { ...ALONE, voters: 1 }],
   ["it is one of two voters", "needed", { voters: 2, ready: [0, 1] }],

@@ -39,15 +39,18 @@ const STEADY_MS_MIN = {
   needed: Number.POSITIVE_INFINITY,
 } as const;
 
-export type Finding = keyof typeof STEADY_MS_MIN;
+export type TerminationState = keyof typeof STEADY_MS_MIN;
 
 /** Why the server of a terminating pod may stop, and for how long that must have been so. */
-export function terminationStep(view: TerminationView): { finding: Finding; steadyMs: number } {
+export function terminationStep(view: TerminationView): {
+  finding: TerminationState;
+  steadyMs: number;
+} {
   const finding = findingOf(view);
   return { finding, steadyMs: STEADY_MS_MIN[finding] };
 }
 
-function findingOf(view: TerminationView): Finding {
+function findingOf(view: TerminationView): TerminationState {
   const { own, voters, ready, terminating, notTerminating, fate } = view;
   const quorum = majorityOf(voters);
   const peers = ready.filter((ordinal) => ordinal !== own);

@@ -4,10 +4,10 @@ import { errorText } from "../../base/error-text.ts";
 import { isSecureUrl } from "../../base/secure-url.ts";
 import type { MemberUrl, ServerConfig } from "../config/index.ts";
 import { clientCertificateProblems, peerCertificateProblems, TlsFilesError } from "../tls/index.ts";
-import type { Finding } from "./migration-preflight.ts";
+import type { PreflightFinding } from "./migration-preflight.ts";
 
 /** Only warnings: the member starts with these certificates, and others may trust other CAs. */
-export function certificateFindings(config: ServerConfig): Finding[] {
+export function certificateFindings(config: ServerConfig): PreflightFinding[] {
   const texts = [
     () => peerCertificateProblems(config.peerTls, secureHosts(config.advertisePeerUrls)),
     () => clientCertificateProblems(config.clientTls, secureHosts(config.advertiseClientUrls)),

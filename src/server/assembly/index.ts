@@ -21,7 +21,7 @@
 export { certificateFindings } from "./certificate-findings.ts";
 export { type RunningEtcd, startEtcd, systemPlatform } from "./etcd.ts";
 export { memoryBudget } from "./memory-budget.ts";
-export { type Finding, migrationFindings } from "./migration-preflight.ts";
+export { migrationFindings, type PreflightFinding } from "./migration-preflight.ts";
 export { exposureProblem } from "./observer/exposure.ts";
 export { configuredPeerClient } from "./ports.ts";
 export { startProblems } from "./start-problems.ts";

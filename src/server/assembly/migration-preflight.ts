@@ -35,7 +35,7 @@ const SANDBOX =
   "a SystemCallFilter= without @aio or @ipc, or a NoExecPaths= that covers its directory, the shell or the " +
   "system's libraries, and saves no backups under InaccessiblePaths=/proc; see docs/migration.md#hardened-units";
 
-export interface Finding {
+export interface PreflightFinding {
   readonly level: "note" | "warning" | "problem";
   readonly text: string;
 }
@@ -49,7 +49,7 @@ export interface PeerFacts {
 }
 
 /** Empty unless the next start would import a database of etcd. */
-export async function migrationFindings(config: ServerConfig): Promise<Finding[]> {
+export async function migrationFindings(config: ServerConfig): Promise<PreflightFinding[]> {
   const paths = dataPaths(config.dataDir, config.walDir);
   if (!isGoDataDirectory(new NodeDisk(), paths)) return [];
   const { usedBytes, limitBytes } = diskSpace(paths.snap);
@@ -75,18 +75,18 @@ export async function migrationFindings(config: ServerConfig): Promise<Finding[]
       limitBytes,
     ),
     ...peerFindings(peers, config.clusterVersionMax),
-    ...differences.map((text): Finding => ({ level: "warning", text })),
+    ...differences.map((text): PreflightFinding => ({ level: "warning", text })),
     { level: "warning", text: SANDBOX },
     { level: "warning", text: startScripts },
     { level: "warning", text: tools },
   ];
 }
 
-export function spaceFindings(databaseBytes: number, freeBytes: number): Finding[] {
+export function spaceFindings(databaseBytes: number, freeBytes: number): PreflightFinding[] {
   const sizes = `etcd's database has ${siBytes(databaseBytes)}, and ${siBytes(freeBytes)} of its disk are free`;
   const wanted = SPACE_FACTOR * databaseBytes;
   const text = `${sizes}; the migration needs up to ${siBytes(wanted)}: free space, or defragment etcd`;
-  const findings: Finding[] =
+  const findings: PreflightFinding[] =
     freeBytes >= wanted
       ? [{ level: "note", text: `the start imports the data: ${sizes}` }]
       : [{ level: freeBytes < databaseBytes ? "problem" : "warning", text }];
@@ -136,7 +136,7 @@ export function quotaFindings(
   databaseBytes: number,
   quotaBytes: number,
   diskBytes: number,
-): Finding[] {
+): PreflightFinding[] {
   if (quotaBytes < 0) return [];
   const quota = `the quota of ${siBytes(quotaBytes)}`;
   const plannedBytes = plannedDiskBytes(quotaBytes);
@@ -152,8 +152,8 @@ export function quotaFindings(
 export function peerFindings(
   peers: readonly PeerFacts[],
   versionMax: string | undefined,
-): Finding[] {
-  const findings = peers.flatMap(({ name, urls, isSelf, versions }): Finding[] => {
+): PreflightFinding[] {
+  const findings = peers.flatMap(({ name, urls, isSelf, versions }): PreflightFinding[] => {
     const member = `member ${name} at ${urls.join()}`;
     if (versions === undefined) {
       const text = `${member} does not respond: its version is unknown, and stopping this member may cost the quorum`;

@@ -87,7 +87,7 @@ export interface Problem {
 }
 
 /** What is found while a configuration is evaluated, in etcd's order. */
-export type Finding =
+export type ConfigFinding =
   | Problem
   | { readonly kind: "line"; readonly line: ConfigLine }
   /** The logging options hold; lines go there from now on. */
@@ -123,7 +123,7 @@ export function* evaluate(
   environment: Environment,
   readFile: ReadFile,
   surroundings: Surroundings,
-): Generator<Finding, Evaluated> {
+): Generator<ConfigFinding, Evaluated> {
   // The file may be a pipe, which can be read only once.
   let contents: ReturnType<ReadFile> | undefined;
   const readOnce: ReadFile = (path) => {
@@ -146,8 +146,8 @@ export function* evaluate(
   return chosen.evaluated;
 }
 
-function completed(evaluation: Generator<Finding, Evaluated>) {
-  const findings: Finding[] = [];
+function completed(evaluation: Generator<ConfigFinding, Evaluated>) {
+  const findings: ConfigFinding[] = [];
   let step = evaluation.next();
   for (; step.done !== true; step = evaluation.next()) findings.push(step.value);
   const errors = findings.flatMap((finding) => (finding.kind === "problem" ? finding.error : []));
@@ -161,7 +161,7 @@ function* evaluateWith(
   environment: Environment,
   readFile: ReadFile,
   { programName, detectHost, isForPerson }: Surroundings,
-): Generator<Finding, Evaluated> {
+): Generator<ConfigFinding, Evaluated> {
   const file =
     new Settings(line.values).text("config-file") || (environment["ETCD_CONFIG_FILE"] ?? "");
   const given = withSuccessors(
@@ -223,7 +223,7 @@ function* readFlags(
   { values: given, repeated }: CommandLine,
   environment: Environment,
   removed: readonly FlagRow[],
-): Generator<Finding, Given> {
+): Generator<ConfigFinding, Given> {
   const read = readEnvironment(environment, given, removed);
   yield* told(read.lines);
   for (const conflict of read.conflicts) {
@@ -251,7 +251,7 @@ function* readConfigFile(
   path: string,
   readFile: ReadFile,
   removed: readonly FlagRow[],
-): Generator<Finding, Given> {
+): Generator<ConfigFinding, Given> {
   const { values, keys, unknown, blank, repeated, refusals } = openConfigFile(
     path,
     readFile,
@@ -284,7 +284,7 @@ function deprecations(names: readonly string[]): ConfigLine[] {
   return known.map(([, text]) => note("warn", text));
 }
 
-function* told(lines: readonly ConfigLine[]): Generator<Finding, void> {
+function* told(lines: readonly ConfigLine[]): Generator<ConfigFinding, void> {
   for (const line of lines) yield { kind: "line", line };
 }
 

@@ -3,7 +3,7 @@
 import { inContext } from "../../cli/contexts/suggested-commands.ts";
 import type { Client } from "../../client/index.ts";
 import type { ClusterState, Figures, MemberState, Weight } from "../../cluster-facts/index.ts";
-import type { Finding } from "../../core/diagnosis/index.ts";
+import type { DoctorFinding } from "../../core/diagnosis/index.ts";
 import { type Change, memberChange, type Power } from "../changes.ts";
 import { ListCursor } from "../list-cursor.ts";
 import {
@@ -91,7 +91,7 @@ export class ClusterScreen implements Screen {
     this.#clientOf = clientOf;
   }
 
-  get #advice(): Finding | undefined {
+  get #advice(): DoctorFinding | undefined {
     const chosen = this.#state.members[this.#cursor.at];
     if (chosen === undefined) return undefined;
     // The list of members also tells what is wrong with another one.

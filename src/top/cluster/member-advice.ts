@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type ClusterState, isObserver, type MemberState } from "../../cluster-facts/index.ts";
-import { type Diagnosis, diagnose, type Finding } from "../../core/diagnosis/index.ts";
+import { type Diagnosis, type DoctorFinding, diagnose } from "../../core/diagnosis/index.ts";
 import { type Row, row } from "../row.ts";
 import { wrapWords } from "../text.ts";
 
@@ -14,7 +14,7 @@ export function problemsOf(state: ClusterState): Diagnosis["findings"] {
 }
 
 /** The most urgent finding about the member or the cluster. */
-export function adviceFor({ id }: MemberState, state: ClusterState): Finding | undefined {
+export function adviceFor({ id }: MemberState, state: ClusterState): DoctorFinding | undefined {
   return problemsOf(state).find(({ member }) => !member || member.id === id.toString(16));
 }
 

@@ -29,7 +29,7 @@ import { hasHelm, render } from "../helm/helm.ts";
 import { doctorIncidents } from "./doctor-incidents.ts";
 import { incidents, startBucket } from "./incidents.ts";
 import { MonitoredCluster } from "./monitored-cluster.ts";
-import type { Finding } from "./operator.ts";
+import type { DoctorFinding } from "./operator.ts";
 import { HEALTHY, OVERLOAD_ALERTS, withoutOverload } from "./overload.ts";
 import { JOB } from "./prometheus.ts";
 import { hasPrometheus, ROOT, rules } from "./rules.ts";
@@ -129,9 +129,9 @@ describe.runIf(canRun).each(["etcdx", "etcd"])("%s", { timeout: 300_000 }, (prog
     const { prometheus, operator } = monitored;
     await cause(monitored);
     await expect.poll(() => prometheus.fired(), POLL).toEqual(expect.arrayContaining([...alerts]));
-    const isNamed = ({ severity, summary }: Finding) =>
+    const isNamed = ({ severity, summary }: DoctorFinding) =>
       new RegExp(finding).test(`${severity} ${summary}`);
-    const first = async (): Promise<Finding> => {
+    const first = async (): Promise<DoctorFinding> => {
       const problems = await operator.problems();
       const found = problems.find(isNamed);
       if (found === undefined)

@@ -6,7 +6,7 @@ import { expect, onTestFinished } from "vitest";
 import type { TcpRelay } from "../../support/harness/tcp-relay.ts";
 import { ROOT } from "./rules.ts";
 
-export interface Finding {
+export interface DoctorFinding {
   readonly severity: string;
   readonly summary: string;
   readonly command: string;
@@ -15,7 +15,7 @@ export interface Finding {
 
 export interface Report {
   readonly status: string;
-  readonly findings: readonly Finding[];
+  readonly findings: readonly DoctorFinding[];
   readonly checks: readonly { readonly check: string; readonly status: string }[];
 }
 
@@ -76,7 +76,7 @@ export class Operator {
   }
 
   /** The warnings and critical findings. */
-  async problems(): Promise<Finding[]> {
+  async problems(): Promise<DoctorFinding[]> {
     const { findings, checks } = await this.doctor();
     // A report without any response has no findings either.
     expect(checks.map(({ status }) => status)).toContain("ok");
