@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A short run of every fuzzer; use `npm run fuzz` for long ones. The seed is fixed, so that only
+// A short run of every fuzzer; use `npm run stress:fuzz` for long ones. The seed is fixed, so that only
 // changes of the code can cause a failure.
 
 import { expect, test } from "vitest";
