@@ -5,7 +5,7 @@ import { partitionPoint } from "../../../base/partition-point.ts";
 
 /** Seconds with changes that are kept: a day of them without pause. */
 const SECONDS_MAX = 24 * 60 * 60;
-/** The oldest make room together. */
+/** When the list is full, this many of the oldest entries are dropped at once, so that it is rarely copied. */
 const DROPPED_AT_ONCE = 60 * 60;
 
 /** A second in which revisions came. */

@@ -400,7 +400,7 @@ export class ServerWatchSession implements WatchSink {
       return this.#hasRoom(call.lend([[head, ...events]]));
     }
     const { writeShared } = call;
-    // The number of a small event is not shorter than the event.
+    // A client thread gets a shared event once, and then only a reference. For a small event that saves nothing.
     const isWorthIt = events.length <= EVENTS_SHARED_MAX && events.some(isLong);
     if (writeShared === undefined || !isWorthIt) {
       return this.#write(encoder.events(watchId, revision, events, more));
