@@ -2,7 +2,6 @@
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { META_KEYS } from "../api/storage-schema.ts";
-import { equalBytes } from "../base/bytes.ts";
 import type { Clock } from "../base/contracts/clock.ts";
 import { type Disk, type DiskFile, UNSYNCED_BYTES_MAX } from "../base/contracts/disk.ts";
 import type { Logger } from "../base/contracts/logger.ts";
@@ -45,7 +44,7 @@ export interface ImportOptions {
   readonly boundary: Boundary;
   /** Whether to import `members`, `members_removed` and `cluster`. */
   readonly withMembership: boolean;
-  /** Changes during the import, by bucket; for `key`, only deletions, and pairs after the last one. */
+  /** Changes during the import, by bucket; for `key`, only pairs after the last one. */
   readonly edits?: ReadonlyMap<string, BucketEdit>;
 }
 
@@ -139,16 +138,12 @@ async function takeRevisions(
   pace: Pace,
 ): Promise<void> {
   const importer = new KeyRowImporter(store);
-  const puts = edits?.get("key")?.puts ?? [];
-  const deleted = puts.flatMap(({ key, value }) => (value === undefined ? [key] : []));
   const rows = new KeyRows(reader);
-  const isRow = (key: Uint8Array) =>
-    equalBytes(key, rows.bytes.subarray(rows.start, rows.valueStart));
   for (let found = rows.first(); found; found = rows.next()) {
-    if (!deleted.some(isRow)) importer.addPair(rows, rows.bytes, rows.valueStart, rows.end);
+    importer.addPair(rows, rows.bytes, rows.valueStart, rows.end);
     if (pace.isDue) await pace.pause();
   }
-  for (const { key, value } of puts) {
+  for (const { key, value } of edits?.get("key")?.puts ?? []) {
     if (value !== undefined) importer.add(key, value);
   }
 }

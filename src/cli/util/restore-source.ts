@@ -112,7 +112,3 @@ function bumpWarnings(request: RestoreRequest, revision: number | undefined, hig
     ...(keepsHistory && format === "go" ? [unmarked] : []),
   ];
 }
-
-export function compactedWarning(revision: number): string {
-  return `Warning: the history before the previous restore, up to revision ${revision}, counts as compacted in the new cluster; the source still has it\n`;
-}

@@ -14,7 +14,6 @@ import { longWork } from "../../cli/util/long-work.ts";
 import { type PeerCredentials, probePeer } from "../../cli/util/peer-probe.ts";
 import { reading } from "../../cli/util/reading.ts";
 import { lossText, memberName, nextSteps, remainsText } from "../../cli/util/recovery-text.ts";
-import { compactedWarning } from "../../cli/util/restore-source.ts";
 import { memberPasses } from "../../cli/util/wal-location.ts";
 import type { RestoreNote } from "../../offline/build/restore-build.ts";
 import { chooseRecovery, type Recovery, votersOf } from "../../offline/recover/choose-recovery.ts";
@@ -72,7 +71,6 @@ async function run(call: Call): Promise<number> {
   let salvaged: Salvaged | undefined;
   const note = (about: RestoreNote): void => {
     if (about.kind === "salvaged") salvaged = about;
-    if (about.kind === "compacted") call.terminal.error(compactedWarning(about.revision));
     if (about.kind === "reached") ({ revision } = about);
   };
   await longWork(call, { isOfEtcd: false, note }, (hooks) =>

@@ -103,16 +103,16 @@ export const twoAlarms: Rule = ({ members, alarms = [] }) => {
   };
 };
 
-/** etcd hashes the empty rows of two revision bumps as versions of one key, and etcdx does not. Restores up to 0.9.0 kept both. */
+/** etcd hashes the empty rows of two revision bumps as versions of one key, and etcdx does not. */
 export const twoBumps: Rule = ({ members, revision }) => {
   const isMixed = members.some(isEtcd) && members.some(({ metrics }) => metrics?.isEtcdx);
   if (!isMixed || revision < 2 * REVISIONS_AHEAD) return [];
   return {
     severity: "info",
     summary: "etcd and etcdx may compute different hashes for equal keys",
-    evidence: `revision ${revision} suggests that the cluster was restored twice with a revision bump, which matters if etcdx 0.9.0 or earlier did the last restore`,
+    evidence: `revision ${revision} suggests that the cluster was restored twice with a revision bump`,
     advice:
-      "If the hashes differ, compare the keys before you replace a member, and turn off the corruption checks, which would raise CORRUPT. Another restore with a bump repairs it. The hashes:",
+      "If the hashes differ, compare the keys before you replace a member, and turn off the corruption checks, which would raise CORRUPT. The hashes:",
     command: "etcdx ctl endpoint hashkv --cluster",
     page: "compatibility.md#clusters",
   };

@@ -27,7 +27,7 @@ test("hashes, revisions and counts are those of a plain list of rows", () => {
       );
       if (removes) history.finishCompaction();
       const reader = new BoltReader(history.file({ isFinished: finished }));
-      expect(readRevisions(reader)).toMatchObject({
+      expect(readRevisions(reader)).toEqual({
         current: history.current,
         compact: history.compact,
       });

@@ -22,7 +22,6 @@
 
 export { readAppliedEntry } from "./applied-entry.ts";
 export { type BucketEdit, editedPairs } from "./bucket-edit.ts";
-export { bumpEdits, unfinishedBumpEdits } from "./bumps.ts";
 export { copyDatabase, editDatabase } from "./database-copy.ts";
 export { DatabaseWriter, writeDatabase } from "./database-writer.ts";
 export { EtcdDbError } from "./errors.ts";
@@ -30,6 +29,7 @@ export { FingerprintTable } from "./fingerprint-table.ts";
 export { hashKv } from "./hash-kv.ts";
 export { KeyRows } from "./key-rows.ts";
 export {
+  bumpEdits,
   type RestoreOptions,
   type RestoreOutcome,
   restoreDatabase,

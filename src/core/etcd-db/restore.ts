@@ -2,11 +2,12 @@
 
 import { META_KEYS } from "../../api/storage-schema.ts";
 import type { CreateDigest } from "../../base/contracts/digest.ts";
+import { encodeRevision } from "../../base/revision-key.ts";
 import { BoltReader, type ByteSink, type ByteSource } from "../bolt/index.ts";
 import type { BucketEdit } from "./bucket-edit.ts";
-import { type BumpOptions, bumpEdits } from "./bumps.ts";
 import { copyDatabase, editDatabase } from "./database-copy.ts";
 import { writeDatabase } from "./database-writer.ts";
+import { KeyRows } from "./key-rows.ts";
 import { readTrailer, type SnapshotVerdict, verifySnapshot } from "./snapshot-file.ts";
 
 const encoder = new TextEncoder();
@@ -18,7 +19,7 @@ export interface RestoredMember {
   readonly json: string;
 }
 
-export interface RestoreOptions extends BumpOptions {
+export interface RestoreOptions {
   readonly createSha256: CreateDigest;
   /** Accepts a file with a missing or wrong hash. */
   readonly skipsHashCheck: boolean;
@@ -26,6 +27,10 @@ export interface RestoreOptions extends BumpOptions {
   /** The last entry of the new log, and its term. */
   readonly consistentIndex: number;
   readonly term: number;
+  /** Raises the revision by this much; 0 for no change. */
+  readonly bumpRevision: number;
+  /** Keeps the revisions before a bump readable, instead of marking them as compacted. */
+  readonly keepsHistory?: boolean;
 }
 
 export type RestoreOutcome =
@@ -86,6 +91,23 @@ export function restoreEdits(
     ["members_removed", { drops: true, puts: [] }],
     ["meta", { puts: [...meta, ...(bump.get("meta")?.puts ?? [])] }],
   ]);
+}
+
+/** The edits that raise the revision; none for a bump of 0. */
+export function bumpEdits(
+  reader: BoltReader,
+  { bumpRevision, keepsHistory }: Pick<RestoreOptions, "bumpRevision" | "keepsHistory">,
+): Map<string, BucketEdit> {
+  const edits = new Map<string, BucketEdit>();
+  if (bumpRevision === 0) return edits;
+  const rows = new KeyRows(reader);
+  const latest = rows.last() ? rows.main : 0;
+  const bumped = encodeRevision(latest + bumpRevision, 0);
+  // A row without a pair, only for its revision.
+  edits.set("key", { puts: [{ key: bumped, value: new Uint8Array(0) }] });
+  if (!keepsHistory)
+    edits.set("meta", { puts: [{ key: META_KEYS.scheduledCompactRevision, value: bumped }] });
+  return edits;
 }
 
 function bigEndian(value: number): Uint8Array {

@@ -12,8 +12,6 @@ export interface DatabaseRevisions {
   readonly current: number;
   /** The last requested compaction; -1 for none. It counts even if its rows are not removed yet. */
   readonly compact: number;
-  /** Whether that compaction has not finished. */
-  readonly isCompacting: boolean;
 }
 
 function read(reader: BoltReader, key: Uint8Array): number {
@@ -31,5 +29,5 @@ export function readRevisions(reader: BoltReader): DatabaseRevisions {
   const compact = Math.max(finished, scheduled);
   const rows = new KeyRows(reader);
   const last = rows.last() ? rows.main : 1;
-  return { current: Math.max(last, compact, 1), compact, isCompacting: scheduled > finished };
+  return { current: Math.max(last, compact, 1), compact };
 }

@@ -98,8 +98,6 @@ export type RestoreNote =
   | ({ readonly kind: "replayed" } & Replayed)
   | ({ readonly kind: "salvaged" } & Salvaged)
   | { readonly kind: "trimmed" }
-  /** The history before this revision, that of an earlier bump, is not kept. */
-  | { readonly kind: "compacted"; readonly revision: number }
   /** The revision of the new cluster. */
   | { readonly kind: "reached"; readonly revision: number }
   | { readonly kind: "raised"; readonly from: number; readonly by: number }
@@ -129,14 +127,8 @@ export async function buildRestored(
     const source = new CountedSource(file, passesOf(job), progress);
     const options = restoreOptions({ ...job, keepsHistory }, founding);
     const build = job.format === "go" ? buildGoDatabase : buildStore;
-    let ownSalt = salt;
-    const onEarlierBumps = (revision: number | undefined): void => {
-      // Releases up to 0.9.0 keep those rows, so their members have another state.
-      ownSalt = salt === undefined ? undefined : `${salt} with one bump`;
-      if (revision !== undefined) note({ kind: "compacted", revision });
-    };
-    checkOutcome(await build(disk, paths, source, { ...options, onEarlierBumps }));
-    founding = withClusterId(founding, file, { ...job, salt: ownSalt });
+    checkOutcome(await build(disk, paths, source, options));
+    founding = withClusterId(founding, file, { ...job, salt });
     if (job.format === "etcdx") recordOrigin(disk, job, file, timeline);
     tell(file, job, founding, note);
   } finally {
@@ -246,10 +238,9 @@ function tell(
   }
 }
 
-/** How often the snapshot is read: a bump searches it for earlier ones, and in etcd's format then edits the copy. */
+/** How often the snapshot is read; in etcd's format a bump edits the copy in a second pass. */
 function passesOf({ format, bumpRevision }: RestoreJob): number {
-  if (bumpRevision === 0) return 1;
-  return format === "go" ? 3 : 2;
+  return format === "go" && bumpRevision > 0 ? 2 : 1;
 }
 
 function restoreOptions(job: RestoreJob, founding: Founding): RestoreOptions {

@@ -18,7 +18,6 @@ import { offline, offlineNow } from "../../../cli/util/database.ts";
 import { longWork } from "../../../cli/util/long-work.ts";
 import {
   bumpFor,
-  compactedWarning,
   replayedLines,
   sourceLines,
   timelineWarnings,
@@ -244,8 +243,6 @@ function logNote(terminal: Terminal, note: RestoreNote, request: RestoreRequest)
     case "reached":
     case "replayed":
       return;
-    case "compacted":
-      return terminal.error(compactedWarning(note.revision));
     case "trimmed": {
       const text = "Trimming membership information from the backend...";
       return logToConsole(terminal, "schema/membership.go:125", text);

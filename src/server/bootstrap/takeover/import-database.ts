@@ -5,7 +5,7 @@ import type { Disk } from "../../../base/contracts/disk.ts";
 import { DIRECTORY_MODE } from "../../../base/file-modes.ts";
 import { openLmdbBackend } from "../../../core/backend/index.ts";
 import { BoltError } from "../../../core/bolt/index.ts";
-import { EtcdDbError, unfinishedBumpEdits } from "../../../core/etcd-db/index.ts";
+import { EtcdDbError } from "../../../core/etcd-db/index.ts";
 import { databaseFileName } from "../../../core/snap/index.ts";
 import { Wal } from "../../../core/wal/index.ts";
 import { type ImportDependencies, importRows } from "../../../store-conversion/index.ts";
@@ -51,8 +51,7 @@ export async function importDatabase(
     await dependencies.checkPeers?.(oldPeers);
     disk.makeDirectory(importing, DIRECTORY_MODE);
     const boundary = { consistentIndex, term: term === 0 ? termAt(log, consistentIndex) : term };
-    const edits = unfinishedBumpEdits(database.reader);
-    const options = { boundary, withMembership: database.hasMembership, edits };
+    const options = { boundary, withMembership: database.hasMembership };
     const rows = await importRows(disk, importing, database.reader, options, dependencies);
     await completeMembership(disk, paths, importing, database, log);
     const tookMs = Math.round(clock.monotonicMs() - startMs);
