@@ -209,7 +209,12 @@ export function fetchHash(
   urls: readonly string[],
   { clusterId, revision, timeoutMs }: HashQuestion,
 ): Promise<StoredHash | undefined> {
-  const headers = { [CLUSTER_ID_HEADER]: hexId(clusterId), "Content-Type": "application/json" };
+  const headers = {
+    [CLUSTER_ID_HEADER]: hexId(clusterId),
+    "Content-Type": "application/json",
+    // Without a user agent, an etcdx member returns its legacy hash.
+    "User-Agent": "etcdx",
+  };
   const question = { path: "/members/hashkv", headers, body: JSON.stringify({ revision }) };
   return ask(client, urls, { ...question, timeoutMs }, (body) => {
     const told = JSON.parse(body);

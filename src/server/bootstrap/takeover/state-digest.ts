@@ -30,7 +30,9 @@ export function stateDigest(backend: Backend, store: MvccStore): string {
   invariant(job.kind === "job", "the current revision has a hash");
   for (;;) {
     const step = job.step(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
-    if (step.done) return digest.update(JSON.stringify(step.result)).digest("hex");
+    if (!step.done) continue;
+    // etcd's compaction removes the row of an earlier bump, and that changes only the legacy hash.
+    return digest.update(JSON.stringify({ ...step.result, legacyHash: undefined })).digest("hex");
   }
 }
 
