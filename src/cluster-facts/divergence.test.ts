@@ -17,10 +17,12 @@ const usual = {
   hash: 1 as number | undefined,
   compactRevision: -1,
   isBusy: false,
+  release: "0.10.0",
 };
+const [OLD, NEW] = [{ release: "0.9.0", compactRevision: 3 }, { compactRevision: 3 }];
 
 function member(facts: Partial<typeof usual>, at: number) {
-  let { index, revision, hash, compactRevision, isBusy } = { ...usual, ...facts };
+  let { index, revision, hash, compactRevision, isBusy, release } = { ...usual, ...facts };
   const call = async ({ path }: { path: string }) => {
     if (path === MaintenanceService.hashKV.path) {
       if (hash === undefined) throw new Error("permission denied");
@@ -30,7 +32,8 @@ function member(facts: Partial<typeof usual>, at: number) {
     const raftAppliedIndex = isBusy ? index++ - 1 : index;
     return StatusResponse.create({ header, raftIndex: index, raftAppliedIndex, dbSizeInUse: 100 });
   };
-  return { name: `n${at + 1}`, call: call as Client["call"] };
+  const program = async () => ({ isEtcdx: true, release });
+  return { name: `n${at + 1}`, call: call as Client["call"], program };
 }
 
 test.each<[string, Partial<typeof usual>[], string[]]>([
@@ -41,6 +44,8 @@ test.each<[string, Partial<typeof usual>[], string[]]>([
   ["the same while entries are applied", [{}, {}, { revision: 9, isBusy: true }], []],
   ["one that lags", [{}, {}, { index: 9, revision: 4 }], []],
   ["one that has compacted already", [{}, {}, { hash: 2, compactRevision: 3 }], []],
+  ["another hash among members of 0.9.0", [OLD, OLD, { ...OLD, hash: 2 }], ["n3"]],
+  ["another hash of 0.9.0 without a compaction", [{}, {}, { release: "0.9.0", hash: 2 }], ["n3"]],
 ])("%s", async (_, facts, diverged) => {
   expect((await compareMembers(facts.map(member), LIMITS)).diverged).toEqual(diverged);
 });
@@ -52,6 +57,8 @@ test.each<[string, Partial<typeof usual>[], number?]>([
     "the members differ in version or last compaction, so their hashes do too",
     [{}, { compactRevision: 3 }],
   ],
+  ["", [OLD, NEW, NEW]],
+  [expect.stringContaining("compare them after the upgrade"), [{ ...OLD, hash: 2 }, NEW, NEW]],
   ["the stores are too large", [{}, {}], 99],
   ["fewer than two members respond", [{}]],
 ])("a comparison says what it has left out: %j", async (problem, facts, bytesMax = 100) => {

@@ -15,7 +15,12 @@ export {
   type ProtectionFacts,
 } from "./facts.ts";
 export { type DoctorFinding, spareVoters, titleOf, votersOf } from "./finding.ts";
-export { hasAmbiguousOrder, mixedClusterWarnings, ROLES_NAMED_MAX } from "./mixed-cluster.ts";
+export {
+  hasAmbiguousOrder,
+  hasLegacyHash,
+  mixedClusterWarnings,
+  ROLES_NAMED_MAX,
+} from "./mixed-cluster.ts";
 export { observes, withoutObservers } from "./observers.ts";
 export { redirectCause } from "./redirect.ts";
 export { LAG_SLOW } from "./speed.ts";

@@ -73,3 +73,16 @@ test.each([
   const found = findings.filter(({ summary }) => summary.includes("different hashes"));
   expect(found.map(({ severity }) => severity)).toEqual(expected);
 });
+
+test.each([
+  [undefined, 1],
+  ["0.9.0", 1],
+  ["0.10.0", 0],
+  ["1.0.0", 0],
+])("etcdx %s beside etcd after two bumps gives %i findings", (release, count) => {
+  const changes = [CURRENT, { metrics: { release } }, { metrics: { release } }];
+  const { findings } = diagnose(factsWith(changes, { auth: OPEN, revision: 2_000_000_005 }));
+  expect(findings.filter(({ summary }) => summary.includes("different hashes"))).toHaveLength(
+    count,
+  );
+});

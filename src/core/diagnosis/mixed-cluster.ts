@@ -5,7 +5,7 @@
 
 import { equalBytes } from "../../base/bytes.ts";
 import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
-import type { AuthFacts } from "./facts.ts";
+import type { AuthFacts, MetricFacts } from "./facts.ts";
 import { isEtcd, namesOf, type Outcome, PASSED, type Rule, STATUS, skipped } from "./finding.ts";
 
 /** The patch releases with the last fixes to applying requests, without and with authentication. */
@@ -103,17 +103,21 @@ export const twoAlarms: Rule = ({ members, alarms = [] }) => {
   };
 };
 
-/** etcd hashes the empty rows of two revision bumps as versions of one key, and etcdx does not. */
+/** Whether a member runs etcdx 0.9.0 or earlier, which hashes the rows of revision bumps unlike etcd (ADR 48). */
+export function hasLegacyHash(metrics?: Pick<MetricFacts, "isEtcdx" | "release">): boolean {
+  const [major = 0, minor = 0] = metrics?.release?.split(".").map(Number) ?? [];
+  return metrics?.isEtcdx === true && major === 0 && minor <= 9;
+}
+
 export const twoBumps: Rule = ({ members, revision }) => {
-  const isMixed = members.some(isEtcd) && members.some(({ metrics }) => metrics?.isEtcdx);
-  if (!isMixed || revision < 2 * REVISIONS_AHEAD) return [];
+  const legacy = members.filter(({ metrics }) => hasLegacyHash(metrics));
+  if (legacy.length === 0 || !members.some(isEtcd) || revision < 2 * REVISIONS_AHEAD) return [];
   return {
     severity: "info",
-    summary: "etcd and etcdx may compute different hashes for equal keys",
+    summary: "etcd and etcdx 0.9.0 or earlier may compute different hashes for equal keys",
     evidence: `revision ${revision} suggests that the cluster was restored twice with a revision bump`,
-    advice:
-      "If the hashes differ, compare the keys before you replace a member, and turn off the corruption checks, which would raise CORRUPT. The hashes:",
+    advice: `Upgrade etcdx on ${namesOf(legacy)}. If the hashes differ until then, compare the keys before you replace a member, and turn off the corruption checks, which would raise CORRUPT. The hashes:`,
     command: "etcdx ctl endpoint hashkv --cluster",
-    page: "compatibility.md#clusters",
+    page: "corruption.md#hashes-after-a-revision-bump",
   };
 };
