@@ -48,7 +48,7 @@ jobs:
       fail-fast: false
       matrix:
         command:
-          - npm run sim -- --seed "$((GITHUB_RUN_NUMBER * 10000))" --seeds 5000 --jobs 4
+          - npm run sim -- --seed "$((GITHUB_RUN_NUMBER * 10000))" --seeds 5000 --jobs 4 --minutes 170
           - PROPERTY_SEED=$GITHUB_RUN_NUMBER THOROUGH=1 npx vitest run $(grep -rl fast-check src test/sim)
           - npm run stress:chaos -- --shipped --minutes 20
           - npm run sim:mutants

@@ -8,7 +8,8 @@
 // npm run sim -- --seed 42 --faults '[…]'      the same with other faults
 //
 // Exits with 1 if a guarantee was violated, if a batch of at least `COVERED_SEEDS` seeds has not
-// seen every named event, or if too many histories were too large to judge.
+// seen every named event, if too many histories were too large to judge, or if the time limit (an
+// hour by default) has ended a batch early. With `--minutes` and no `--seeds`, that end is no failure.
 
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -93,7 +94,14 @@ async function runMany(): Promise<void> {
         )
       : await runBatch(options, report);
   for (const line of tally.describe()) console.log(line);
-  if (!tally.isPassed) process.exitCode = 1;
+  const asksOnlyForTime = values.minutes !== undefined && values.seeds === undefined;
+  const isShort = !asksOnlyForTime && tally.seeds < options.seeds;
+  if (isShort) {
+    console.log(
+      `FAILED  the time limit ended the batch after ${tally.seeds} of ${options.seeds} seeds; raise --minutes`,
+    );
+  }
+  if (!tally.isPassed || isShort) process.exitCode = 1;
 }
 
 async function runPart(part: string): Promise<void> {
