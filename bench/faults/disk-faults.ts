@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { appendFileSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { SmallDisk } from "../../test/support/harness/small-disk.ts";
+import { freezeCommand, SmallDisk } from "../../test/support/harness/small-disk.ts";
 import { LineProcess } from "../line-process.ts";
 import { isEtcdx, toolOf } from "../servers.ts";
 import { EITHER_ROLE, evidence, FAULTY, type Fault, faultyProcess } from "./fault.ts";
@@ -24,7 +24,7 @@ export async function mountDisk(path: string): Promise<SmallDisk> {
 
 export function thaw(disk: SmallDisk): void {
   // This fails if the file system is not frozen.
-  spawnSync("fsfreeze", ["--unfreeze", disk.path]);
+  spawnSync(...freezeCommand("--unfreeze", disk.path));
 }
 
 /** The trial has its own PID namespace, so this sees no other cluster. */

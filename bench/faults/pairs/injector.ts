@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
 import type { ClusterMember, TestCluster } from "../../../test/support/harness/cluster.ts";
-import type { SmallDisk } from "../../../test/support/harness/small-disk.ts";
+import { freezeCommand, type SmallDisk } from "../../../test/support/harness/small-disk.ts";
 import { run } from "../../../test/support/harness/system.ts";
 import { mountDisk, thaw } from "../disk-faults.ts";
 import { createFirewall, identifyLinks } from "../network-faults.ts";
@@ -138,8 +138,8 @@ function link(one: number, other: number): Part {
 function volume(path: string): Part {
   return {
     name: path,
-    stop: () => runAside("fsfreeze", ["--freeze", path]),
-    resume: () => runAside("fsfreeze", ["--unfreeze", path]),
+    stop: () => runAside(...freezeCommand("--freeze", path)),
+    resume: () => runAside(...freezeCommand("--unfreeze", path)),
   };
 }
 

@@ -6,20 +6,26 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
+import { shellWord } from "../../../src/base/shell-word.ts";
 import { openLmdbBackend } from "../../../src/core/backend/lmdb/index.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
-import { mayMount, SmallDisk } from "../../support/harness/small-disk.ts";
+import { freezeCommand, mayMount, SmallDisk } from "../../support/harness/small-disk.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
 /**
  * Freezes a file system until its input ends. If this process is blocked and cannot end the input, the
  * script unfreezes after a deadline and exits with a code above 128.
  */
-const FREEZE =
-  'fsfreeze --freeze "$0" && echo; read -t 30; code=$?; fsfreeze --unfreeze "$0"; exit $code';
+function spawnFreeze({ path }: SmallDisk) {
+  const line = (flag: "--freeze" | "--unfreeze") =>
+    freezeCommand(flag, path).flat().map(shellWord).join(" ");
+  const script = `${line("--freeze")} && echo; read -t 30; code=$?; ${line("--unfreeze")}; exit $code`;
+  return spawn("bash", ["-c", script]);
+}
+
 /** The exit code of `read` at the end of its input. */
 const INPUT_ENDED = 1;
 
@@ -41,7 +47,7 @@ testOnSmallDisk("a process can be started while a commit waits for a frozen disk
   };
   await commit(1);
 
-  const freeze = spawn("bash", ["-c", FREEZE, disk.path]);
+  const freeze = spawnFreeze(disk);
   const unfrozen = once(freeze, "exit");
   await once(freeze.stdout, "data");
   const committed = commit(2);
@@ -67,7 +73,7 @@ testOnSmallDisk("a stop that waits for a frozen disk logs that", async () => {
   const client = new GrpcClient(server.endpoint);
   onTestFinished(() => client.close());
 
-  const freeze = spawn("bash", ["-c", FREEZE, disk.path]);
+  const freeze = spawnFreeze(disk);
   await once(freeze.stdout, "data");
   try {
     await client.unary(KVService.put, { key: "k" });
@@ -78,4 +84,15 @@ testOnSmallDisk("a stop that waits for a frozen disk logs that", async () => {
   }
   await server.exited();
   expect(server.log).toContain("closed etcd server");
+});
+
+testOnSmallDisk("a disk that is unmounted does not freeze the file system around it", async () => {
+  const outer = await SmallDisk.mount(join(tempDir(), "outer"), 64e6);
+  onTestFinished(() => outer.unmount());
+  const inner = await SmallDisk.mount(join(outer.path, "inner"), 16e6);
+  await inner.unmount();
+  expect(() => inner.freeze()).toThrow(`${inner.path} is not mounted\n`);
+  await expect(inner.standStill(0)).rejects.toThrow(`${inner.path} is not mounted\n`);
+  // Freezing fails for a file system that is already frozen.
+  outer.freeze();
 });

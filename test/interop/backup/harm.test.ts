@@ -2,7 +2,6 @@
 //
 // Whatever happens to `etcdx backup`, the cluster does not wait for it, and what it misses is reported.
 
-import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
@@ -186,13 +185,10 @@ test.runIf(mounts).each(["hung", "full"])(
   async (fault) => {
     const disk = await volume(64e6);
     const recorded = await RecordedCluster.create([ETCD]);
-    const [backups, freeze] = [
-      join(disk.path, "b"),
-      (flag: string) => execFileSync("fsfreeze", [flag, disk.path]),
-    ];
+    const backups = join(disk.path, "b");
     await recorded.start(`--backup-dir=${backups}`);
     if (fault === "full") await disk.fill();
-    else freeze("--freeze");
+    else disk.freeze();
     try {
       await write(recorded, 2000, 4000);
       const { revision } = await stateOf(recorded.cluster);
@@ -203,7 +199,7 @@ test.runIf(mounts).each(["hung", "full"])(
       expect(await ofMember(recorded, "etcd_debugging_mvcc_slow_watcher_total")).toBe(0);
     } finally {
       if (fault === "full") disk.free();
-      else freeze("--unfreeze");
+      else disk.thaw();
     }
     await recorded.restorable();
     await recorded.stop();

@@ -3,7 +3,6 @@
 // Real incidents, each with the alerts that it must fire, the finding of `doctor` that must name it, and
 // the steps of its advice that must end that finding.
 
-import { execFileSync } from "node:child_process";
 import { closeSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -101,7 +100,7 @@ export async function frozen(
   const dirs = [`--wal-dir=${other.path}/wal`, `--${flag}=${disk.path}/frozen`];
   let isFrozen = false;
   const thaw = (): undefined => {
-    if (isFrozen) execFileSync("fsfreeze", ["--unfreeze", disk.path]);
+    if (isFrozen) disk.thaw();
     isFrozen = false;
   };
   return {
@@ -111,7 +110,7 @@ export async function frozen(
     argsOf: (at) => (at === member ? [...dirs, ...args] : []),
     cause(monitored) {
       keepWriting(monitored);
-      execFileSync("fsfreeze", ["--freeze", disk.path]);
+      disk.freeze();
       isFrozen = true;
       onTestFinished(thaw);
     },

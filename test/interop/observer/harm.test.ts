@@ -2,7 +2,6 @@
 //
 // Faults of an observer under load. The cluster must fare as in the run without an observer.
 
-import { execFileSync } from "node:child_process";
 import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
@@ -147,14 +146,14 @@ describe.each([...RELEASES, etcdxCommand()])("$name", (voter) => {
         await writes();
         observed.begin();
         await observed.logged("receiving database snapshot");
-        execFileSync("fsfreeze", ["--freeze", disk.path]);
+        disk.freeze();
         try {
           await writes();
           // The leader holds a read transaction until it has sent the last byte, or the connection is closed.
           if (voter.name !== "etcdx")
             await expect.poll(() => openReads(observed), POLL).toBeLessThanOrEqual(1);
         } finally {
-          execFileSync("fsfreeze", ["--unfreeze", disk.path]);
+          disk.thaw();
         }
         await observed.restorable();
         await disk.fill();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { execFile } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,6 +12,19 @@ const BYTES = 1024 ** 3;
 const WORK_MS = 5;
 /** The journal is committed by syncs alone, not by a timer while the image is being copied. */
 const MOUNT_OPTIONS = "loop,commit=3600";
+
+/**
+ * `fsfreeze` acts on the file system that holds a path, which after an unmount is the machine's own. So
+ * this requires a mount point, and enters it first, which prevents an unmount after the check.
+ */
+const ON_MOUNT_POINT = `cd "$2" || exit
+  [ "$(stat -c %d .)" != "$(stat -c %d ..)" ] || { echo "$2 is not mounted" >&2; exit 1; }
+  exec fsfreeze "$1" .`;
+
+/** The program and arguments that freeze or thaw a `SmallDisk`. Never call `fsfreeze` directly. */
+export function freezeCommand(flag: "--freeze" | "--unfreeze", path: string): [string, string[]] {
+  return ["sh", ["-c", ON_MOUNT_POINT, "sh", flag, path]];
+}
 
 export const mayMount = process.getuid?.() === 0 && existsSync("/dev/loop-control");
 
@@ -45,12 +58,21 @@ export class SmallDisk {
     return disk;
   }
 
+  /** @throws if the disk is not mounted, as in a test that goes on after its timeout and cleanup */
+  freeze(): void {
+    execFileSync(...freezeCommand("--freeze", this.path), { stdio: "pipe" });
+  }
+
+  thaw(): void {
+    execFileSync(...freezeCommand("--unfreeze", this.path), { stdio: "pipe" });
+  }
+
   async standStill(forMs: number): Promise<void> {
-    await run("fsfreeze", ["--freeze", this.path]);
+    await run(...freezeCommand("--freeze", this.path));
     try {
       await delay(forMs);
     } finally {
-      await run("fsfreeze", ["--unfreeze", this.path]);
+      await run(...freezeCommand("--unfreeze", this.path));
     }
   }
 
@@ -95,6 +117,9 @@ export class SmallDisk {
   }
 
   async unmount(): Promise<void> {
+    await run(...freezeCommand("--unfreeze", this.path)).catch(() => {
+      // It is frozen only if a test has timed out, and could not be thawed after the unmount.
+    });
     await run("umount", [this.path]);
     rmSync(this.#image);
   }
