@@ -76,6 +76,21 @@ test.runIf(process.platform === "linux")("lines that a full disk rejects are cou
   expect(outputs.dropped).toBe(1);
 });
 
+test("a backlog of short lines reaches its file, although no later line is logged", async () => {
+  const path = join(tempDir(), "pipe");
+  execFileSync("mkfifo", [path]);
+  const fd = open(path, constants.O_RDWR | constants.O_NONBLOCK);
+  const outputs = await LogOutputs.open([path], noStreams);
+  onTestFinished(() => outputs.close());
+  // The child confirms these in more writes than its socket can hold unread.
+  const [line, count] = [`${"x".repeat(31)}\n`, 120_000];
+  for (let at = 0; at < count; at++) write(outputs, line);
+  let bytes = 0;
+  const buffer = Buffer.alloc(1024 * 1024);
+  const bytesRead = (): number => (bytes += readSync(fd, buffer));
+  await expect.poll(bytesRead, { interval: 1 }).toBe(count * line.length);
+});
+
 test.each(["stream", "file"])(
   "with an unread pipe as the %s, each line arrives whole and in order, or is counted",
   async (kind) => {
@@ -95,7 +110,7 @@ test.each(["stream", "file"])(
       text += buffer.toString("utf8", 0, readSync(fd, buffer));
       return text.endsWith(lineOf(count));
     };
-    await expect.poll(hasLastLine, { interval: 1, timeout: 30_000 }).toBe(true);
+    await expect.poll(hasLastLine, { interval: 1 }).toBe(true);
     const numbers = text.trimEnd().split("\n").map(Number);
     expect(numbers.length + outputs.dropped).toBe(count + 1);
     expect(numbers).toEqual(numbers.toSorted((a, b) => a - b));

@@ -153,7 +153,12 @@ export class ProcessOutput implements LogOutput {
       text += part;
       if (text.endsWith("\n")) opened.resolve(JSON.parse(text));
     });
-    const output = new DescriptorOutput(fd, () => input.destroy());
+    // The child stops copying lines once unread confirmations have filled the socket.
+    const output = new DescriptorOutput(
+      fd,
+      () => input.destroy(),
+      () => this.#readConfirmations(),
+    );
     return { fd, output, opened: opened.promise, started: started.promise };
   }
 }
