@@ -334,7 +334,9 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
       // The metric changes only when no backup waits for its upload, so the interval must leave time for that.
       const second = await connected(...flags, "--backup-interval=5s");
       const restores = async () => (await etcdx(...trial, join(tempDir(), "trial"))).code;
-      await vi.waitFor(async () => expect(await restores()).toBe(0), PATIENCE);
+      // This takes three intervals as the backups' times show them. Load stretches those, and each attempt adds load.
+      const carryingOn = { timeout: 180_000, interval: 1000 };
+      await vi.waitFor(async () => expect(await restores()).toBe(0), carryingOn);
       await reports(second.clientUrl, 0);
       await second.stop();
       expect(await restoredByChart("--from", URL, "--to=latest")).toBe("k=recovered");
@@ -345,8 +347,6 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
         stderr: expect.stringContaining("Warning: ignored a timeline's record: cannot read"),
       });
     },
-    // It starts four members and waits for several backup intervals.
-    240_000,
   );
 
   test("snapshot prune deletes a timeline after its retention period, and nothing else", async () => {
