@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Line charts of two servers, as SVG.
+// Line charts of up to three servers, as SVG.
 
 const COLUMNS = 2;
 const PANEL = { width: 420, height: 300 };
 /** The part of a panel between its axes. */
 const PLOT = { left: 60, right: 390, top: 40, bottom: 245 };
-/** Of the subject and the reference. The dashes tell them apart without colors. */
+/** One for each server. The dashes tell them apart without colors. */
 const STROKES = [
   { color: "#0b62c4", dashes: "none" },
   { color: "#c24e00", dashes: "7 4" },
+  { color: "#1a7f37", dashes: "2 3" },
 ];
 const LINEAR_TICKS_MAX = 6;
 /** 0.1, 0.2, 0.5, 1, 2, 5 and so on. */
@@ -20,7 +21,6 @@ export interface Panel {
   readonly title: string;
   /** For each server, its value at each position. */
   readonly values: readonly (readonly number[])[];
-  readonly isLogarithmic?: boolean;
 }
 
 export interface Chart {
@@ -38,9 +38,9 @@ interface Axis {
   at(value: number): number;
 }
 
-function axisOf(ticks: number[], from: number, to: number, scale = (value: number) => value): Axis {
-  const [first, last] = [scale(ticks[0] ?? 0), scale(ticks.at(-1) ?? 1)];
-  const at = (value: number) => from + ((scale(value) - first) / (last - first)) * (to - from);
+function axisOf(ticks: number[], from: number, to: number): Axis {
+  const [first, last] = [ticks[0] ?? 0, ticks.at(-1) ?? 1];
+  const at = (value: number) => from + ((value - first) / (last - first)) * (to - from);
   return { ticks, at: (value) => Math.round(at(value)) };
 }
 
@@ -51,21 +51,15 @@ function linearAxis(values: readonly number[], from: number, to: number): Axis {
   return axisOf(ticks, from, to);
 }
 
-function logarithmicAxis(values: readonly number[], from: number, to: number): Axis {
-  const first = ROUND_NUMBERS.findLastIndex((it) => it < Math.min(...values));
-  const last = ROUND_NUMBERS.findIndex((it) => it > Math.max(...values));
-  return axisOf(ROUND_NUMBERS.slice(first, last + 1), from, to, Math.log);
-}
-
 const label = (x: number, y: number, text: string, more = "") =>
   `<text x="${x}" y="${y}"${more && ` ${more}`}>${text}</text>`;
 const rule = (y: number) => `<path d="M${PLOT.left} ${y}H${PLOT.right}" stroke="#ddd"/>`;
 const strokeOf = (server: number) =>
   `stroke="${STROKES[server]?.color}" stroke-dasharray="${STROKES[server]?.dashes}" stroke-width="2" fill="none"`;
 
-function panel({ positions, unit }: Chart, { title, values, isLogarithmic }: Panel): string[] {
+function panel({ positions, unit }: Chart, { title, values }: Panel): string[] {
   const measured = values.flat().filter(Number.isFinite);
-  const y = (isLogarithmic ? logarithmicAxis : linearAxis)(measured, PLOT.bottom, PLOT.top);
+  const y = linearAxis(measured, PLOT.bottom, PLOT.top);
   const x = linearAxis(positions, PLOT.left, PLOT.right);
   const text = (tick: number) => tick.toLocaleString("en-US");
   const line = (own: readonly number[], server: number) => {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The README's chart, drawn from the published tables of the curve.
+// The chart of the steady state, drawn from its published tables.
 
 import { drawChart } from "./chart.ts";
 import { readCurve } from "./curve.ts";
@@ -14,11 +14,12 @@ export function curveChart(page: string): string {
       cells.map((own) => Number(own[at + 1]?.replaceAll(",", "") || NaN)),
     );
   };
-  const { writeP99, cpu } = STEADY_ROWS;
+  const { memory, cpu } = STEADY_ROWS;
   const panels = [
-    { title: "write p99, ms (logarithmic)", values: valuesOf(writeP99), isLogarithmic: true },
+    { title: memory, values: valuesOf(memory) },
     { title: cpu, values: valuesOf(cpu) },
   ];
   const positions = loads.map(({ nodes }) => nodes);
-  return drawChart({ caption, names, unit: "load, nodes", positions, panels });
+  const labels = names.map((name) => name.replaceAll("`", ""));
+  return drawChart({ caption, names: labels, unit: "load, nodes", positions, panels });
 }

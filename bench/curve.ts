@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The steady state at several loads. One cluster can need the whole machine, so the servers run in turn.
-// See bench/README.md.
+// See bench/method.md.
 
 import type { ServerCommand } from "../test/support/harness/server-command.ts";
 import { DEVICE_ROWS, deviceWrites } from "./device-writes.ts";
 import type { Options } from "./options.ts";
-import { headRowOf, partOf, rowsOf } from "./pages.ts";
+import { headRowOf, optionalPartOf, rowsOf, tablesOf } from "./pages.ts";
 import { caption, type Figure, prefixTable, valueIn } from "./report.ts";
 import { newDirectory, repeatStarts, reportFailure } from "./starts.ts";
 import { balancedOrder, SAMPLES_MIN } from "./statistics.ts";
@@ -16,7 +16,7 @@ import { slowestSyncMs } from "./sync-probe.ts";
 /** After the first minute, that is one compaction, one revoke of a lease, and three lists. */
 const DURATION_SECONDS = 90;
 const SETUP_SECONDS = 15;
-export const WRITTEN_ROW = `whole run: ${DEVICE_ROWS.deviceBytes}`;
+const WRITTEN_ROW = `whole run: ${DEVICE_ROWS.deviceBytes}`;
 const SYNC_ROW = "whole run: slowest sync of a plain file, ms";
 const LOGGED_ROWS = [STEADY_ROWS.writeP99, SYNC_ROW, STEADY_ROWS.cpu, STEADY_ROWS.failures];
 
@@ -55,13 +55,15 @@ async function measure(command: ServerCommand, nodes: number, options: Options):
 
 /** The published section: its caption, and the rows of each load. */
 export function readCurve(page: string) {
-  const [text = "", ...tables] = partOf(page, "curve").trim().split("\n\n");
+  const part = optionalPartOf(page, "curve").trim();
+  const [[text = ""], tables] = [part.split("\n\n"), tablesOf(part)];
   const names = headRowOf(tables[0] ?? "").filter(
     (name, at) => at > 0 && !name.startsWith("ratio"),
   );
   const loads = tables.map((own) => ({
     nodes: Number(headRowOf(own)[0]?.replace(/\D/g, "")),
     rows: rowsOf(own),
+    text: own,
   }));
   return { caption: text, names, loads };
 }

@@ -1,73 +1,234 @@
 // SPDX-License-Identifier: Apache-2.0
-// The README's table. It is derived from the tables of bench/README.md, since the parts that write
-// those may run separately.
+// The README's table. It is derived from the pages of the benchmark, since the parts that write
+// those may run separately. A row whose source is not published is omitted.
 
 import { MEDIAN_ROW } from "./cluster/main.ts";
-import { WRITTEN_ROW } from "./curve.ts";
-import { DAY_ROWS } from "./day/probed-cluster.ts";
-import { type Cells, partOf, rowsOf, table } from "./pages.ts";
+import { readCurve } from "./curve.ts";
+import { HEAD, valuesOf } from "./faults/report.ts";
+import { runOf } from "./faults/runs.ts";
+import { cellVerdict, faultRows, rowVerdict, VERDICTS } from "./faults/summary.ts";
+import {
+  type Cells,
+  headRowOf,
+  optionalPartOf,
+  readPage,
+  replacePart,
+  rowsOf,
+  table,
+  tablesOf,
+  updatePage,
+} from "./pages.ts";
+import { NOT_KNOWN } from "./report.ts";
+import { scenarioSections } from "./scenarios/main.ts";
+import { INIT_NAME } from "./servers.ts";
 import { STEADY_ROWS } from "./steady-state.ts";
+import { VERSION_PATTERN } from "./version.ts";
 
-/** Each row of the README, and its names in the benchmark. */
-const ROWS: Readonly<Record<string, readonly string[]>> = {
-  "CPU time of all members, millicores": [STEADY_ROWS.cpu],
-  "memory of a member, MiB": [DAY_ROWS.memory, STEADY_ROWS.memory],
-  "written to the disks, kB/s": [DAY_ROWS.deviceBytes, WRITTEN_ROW],
-  "a typical write, ms": [STEADY_ROWS.writeMedian],
-  "a slow write (p99), ms": [STEADY_ROWS.writeP99],
-  "a slow read (p99), ms": [STEADY_ROWS.readP99],
-  "a list of all pods, ms": [STEADY_ROWS.list],
-};
-const CLUSTERS = [
-  { title: "100 nodes", part: "day", head: "three members, minutes" },
-  { title: "400 nodes", part: "curve", head: "400 nodes" },
-  { title: "2,000 nodes", part: "curve", head: "2,000 nodes" },
-];
+const SAME = "about the same";
+
+/** One server's figure, and how it compares with etcd's. */
+interface Judged {
+  readonly text: string;
+  readonly verdict: string;
+}
+
+interface Row {
+  readonly title: string;
+  readonly etcd: string;
+  readonly own: Judged;
+  readonly withInit: Judged | undefined;
+}
+
+interface Source {
+  readonly name: string;
+  /** Contains the versions and the machines. */
+  readonly caption: string;
+  readonly rows: readonly Row[];
+}
+
+/** The title, the row and the column of the fault comparison, and the unit. */
+const FAULTS = [
+  ["The leader crashes: pause in writes", "kill-leader", "write gap, s"],
+  ["The leader's WAL disk stalls: failed requests", "stalled-wal-leader", "failed, %"],
+  ["The leader's data disk stalls: failed requests", "stalled-store-leader", "failed, %"],
+  ["The leader is partitioned: failed requests", "partition-leader", "failed, %"],
+  ["A flood of writes: failed requests of other clients", "flood", "failed, %"],
+  ["The leader is short of CPU: a slow request (p99)", "cpu-starvation-leader", "p99, ms"],
+] as const;
+/** The title, the row of the steady state, and the unit. */
+const STEADY = [
+  ["CPU time of all members", STEADY_ROWS.cpu, "millicores"],
+  ["a typical write", STEADY_ROWS.writeMedian, "ms"],
+  ["a slow write (p99)", STEADY_ROWS.writeP99, "ms"],
+  ["a list of all pods", STEADY_ROWS.list, "ms"],
+  ["memory of a member", STEADY_ROWS.memory, "MiB"],
+] as const;
+/** The title, the scenario, its row, and the unit. */
+const SCENARIOS = [
+  ["One `etcdctl get`, from start to exit", "ctl-get", "`etcdctl get`, ms", "ms"],
+  ["A follower restarts under load", "follower-restart", "until it has caught up, ms", "ms"],
+  [
+    "A million keys: a restart",
+    "large-store",
+    "restart until the first linearizable read, ms",
+    "ms",
+  ],
+  ["A million keys: the store's file", "large-store", "store file, MiB", "MiB"],
+] as const;
 
 const numberOf = (cell = "") => Number.parseFloat(cell.replace(/[*,]/g, ""));
-const withoutNode = (text: string): string => text.replace(/, Node \S+$/, "");
+const unique = (texts: readonly string[]) => [...new Set(texts)];
+const listOf = (texts: readonly string[]) => new Intl.ListFormat("en-GB").format(texts);
 
-/** A row's ratio with its interval, if that shows a difference or excludes a large one. */
-function supportedRatio([, , , ratio = ""]: Cells): string | undefined {
-  return /^\*\*|, level$/.test(ratio) ? ratio.replace(/\*|, level$/g, "") : undefined;
-}
-
-function clusterRows(cluster: string, rows: readonly Cells[]): Cells[] {
-  return rows.flatMap((row) => {
-    const [name = "", own = "", etcd = ""] = row;
-    // Latencies omit failed requests, so those of either server are shown.
-    if (name.includes(STEADY_ROWS.failures) && numberOf(own) + numberOf(etcd) > 0) {
-      return [[`${cluster}: ${name}`, etcd, own, ""]];
-    }
-    const title = Object.keys(ROWS).find((each) => ROWS[each]?.includes(name));
-    const ratio = supportedRatio(row);
-    return title && ratio ? [[`${cluster}: ${title}`, etcd, own, ratio]] : [];
+function faultSource(page: string): Source {
+  const [part, initPart] = [optionalPartOf(page, "all"), optionalPartOf(page, "init-all")];
+  const rows = FAULTS.flatMap(([title, name, heading]): Row[] => {
+    const column = HEAD.indexOf(heading);
+    const find = (text: string) => faultRows(text).find(([first]) => first === name);
+    const text = (cells: Cells, server: 0 | 1) =>
+      `${valuesOf(cells[column])[server].toLocaleString("en-US")} ${heading.split(", ")[1]}`;
+    const judged = (cells: Cells): Judged => {
+      const verdict = cellVerdict(cells, column);
+      return { text: text(cells, 0), verdict: verdict === "equal" ? SAME : verdict };
+    };
+    const [own, init] = [find(part), find(initPart)];
+    if (own === undefined) return [];
+    return [{ title, etcd: text(own, 1), own: judged(own), withInit: init && judged(init) }];
   });
+  const caption = rowsOf(part).map(([name = ""]) => runOf(part, name));
+  return { name: "faults", caption: caption.join("\n"), rows };
 }
 
-function saturation(rows: readonly Cells[]): string[] {
-  const supported = rows.filter(supportedRatio).sort((a, b) => numberOf(a[3]) - numberOf(b[3]));
-  const [middle, worst] = [supported.find(([name]) => name === MEDIAN_ROW), supported[0]];
-  if (middle === undefined || worst === undefined) return [];
+function faultCounts(page: string): string[] {
+  const counts = (name: string): string | undefined => {
+    const verdicts = faultRows(optionalPartOf(page, name)).map(rowVerdict);
+    const [better, equal, worse] = VERDICTS.map((it) => verdicts.filter((v) => v === it).length);
+    if (verdicts.length === 0) return undefined;
+    return `better than with etcd under ${better} of ${verdicts.length} faults, the same under ${equal}, and worse under ${worse}`;
+  };
+  const [own, init] = [counts("all"), counts("init-all")];
+  if (own === undefined) return [];
+  return [`Clients fare ${own}.${init ? ` With the flags of \`init\`, they fare ${init}.` : ""}`];
+}
+
+/** `ratioCell` is empty for a single measurement, whose values then decide. */
+function verdictOf(ratio: number, ratioCell: string, isHigherBetter: boolean): string {
+  if (ratioCell.endsWith(NOT_KNOWN)) return NOT_KNOWN;
+  if (ratioCell === "" ? ratio === 1 : !ratioCell.startsWith("**")) return SAME;
+  return ratio > 1 === isHigherBetter ? "better" : "worse";
+}
+
+/** The row `name` of a table of bench/README.md. A row without values shows its ratios. */
+function measuredRow(text: string, name: string, title: string, unit: string): Row[] {
+  const head = headRowOf(text);
+  const cells = rowsOf(text).find(([first]) => first === name);
+  const etcd = head.findIndex((heading) => /^etcd \d/.test(heading));
+  if (cells === undefined || etcd === -1) return [];
+  const [ratioColumn = -1, initRatioColumn = -1] = [...head.keys()].filter((at) =>
+    head[at]?.startsWith("ratio"),
+  );
+  const judged = (column: number, ratioCell = ""): Judged => {
+    const ratio = numberOf(ratioCell) || numberOf(cells[column]) / numberOf(cells[etcd]);
+    const verdict = verdictOf(ratio, ratioCell, unit.endsWith("/s"));
+    if (cells[column] === "") return { text: `${Math.round(ratio * 100)} %`, verdict };
+    return { text: `${cells[column]} ${unit}`.trim(), verdict };
+  };
+  const init = head.indexOf(INIT_NAME);
   return [
-    `At full load, the median throughput of ${rows.length - 1} workloads is ${supportedRatio(middle)} times etcd's. The worst workload, \`${worst[0]}\`, has ${supportedRatio(worst)}.`,
+    {
+      title,
+      etcd: cells[etcd] === "" ? "100 %" : `${cells[etcd]} ${unit}`.trim(),
+      own: judged(1, cells[ratioColumn]),
+      withInit: init === -1 ? undefined : judged(init, cells[initRatioColumn]),
+    },
   ];
 }
 
-/** It has only the parts that were measured on this machine, with any version of Node. */
-export function headline(page: string, machine: string): string {
-  const cpus = withoutNode(machine);
-  const rowsIn = (part: string, head: string): Cells[] => {
-    const [caption = "", ...tables] = partOf(page, part).trim().split("\n\n");
-    const isHere = withoutNode(caption).endsWith(` on ${cpus}`);
-    return rowsOf(tables.find((text) => isHere && text.startsWith(`| ${head}`)) ?? "");
-  };
-  return [
-    `Three members serve a simulated Kubernetes cluster, and share one machine with it (${cpus}).`,
-    table(
-      ["Lower is better", "etcd", "etcdx", "Ratio (95 % interval)"],
-      CLUSTERS.flatMap(({ title, part, head }) => clusterRows(title, rowsIn(part, head))),
-    ),
-    ...saturation(rowsIn("workloads", "")),
-  ].join("\n\n");
+/** The lightest and the heaviest load. */
+function steadySource(page: string): Source {
+  const { caption, loads } = readCurve(page);
+  const ends = loads.filter((_, at) => at === 0 || at === loads.length - 1);
+  const rows = ends.flatMap(({ nodes, rows: cells, text }) => {
+    const load = `${nodes.toLocaleString("en-US")} nodes`;
+    // Latencies omit failed requests, so those of any server are shown.
+    const failures = cells.filter(
+      ([name = "", ...values]) =>
+        name.endsWith(STEADY_ROWS.failures) && values.some((value) => numberOf(value) > 0),
+    );
+    return [
+      ...STEADY.flatMap(([title, name, unit]) =>
+        measuredRow(text, name, `${load}: ${title}`, unit),
+      ),
+      ...failures.flatMap(([name = ""]) => measuredRow(text, name, `${load}: ${name}`, "")),
+    ];
+  });
+  return { name: "nodes", caption, rows };
+}
+
+function throughputSource(page: string): Source {
+  const part = optionalPartOf(page, "workloads");
+  const [text = ""] = tablesOf(part);
+  const ratio = headRowOf(text).findIndex((heading) => heading.startsWith("ratio"));
+  const [[worst = ""] = []] = rowsOf(text)
+    .filter((cells) => cells[0] !== MEDIAN_ROW && cells[ratio])
+    .toSorted((a, b) => numberOf(a[ratio]) - numberOf(b[ratio]));
+  const rows = [
+    ...measuredRow(text, MEDIAN_ROW, "Full load: throughput, median of all workloads", "ops/s"),
+    ...measuredRow(text, worst, `Full load: the worst workload, \`${worst}\``, "ops/s"),
+  ];
+  return { name: "full load", caption: part, rows };
+}
+
+function scenarioSource(page: string): Source {
+  const sections = scenarioSections(optionalPartOf(page, "scenarios"));
+  const rows = SCENARIOS.flatMap(([title, scenario, name, unit]) =>
+    measuredRow(sections.get(scenario) ?? "", name, title, unit),
+  );
+  const caption = SCENARIOS.map(([, scenario]) => sections.get(scenario)).join("\n");
+  return { name: "other rows", caption, rows };
+}
+
+function captionOf(sources: readonly Source[]): string {
+  const found = (text: string, pattern: RegExp) =>
+    listOf(unique([...text.matchAll(pattern)].map(([, match = ""]) => match)).sort());
+  const all = sources.map(({ caption }) => caption).join("\n");
+  const versions = Map.groupBy(sources, ({ caption }) => found(caption, VERSION_PATTERN));
+  const texts = [...versions].map(([version, own]) =>
+    versions.size === 1 ? version : `${version} (${own.map(({ name }) => name).join(", ")})`,
+  );
+  const machines = found(all, /(\d+ × [^,]+), Node/g);
+  return `Measured with etcdx ${texts.join("; ")}, beside etcd ${found(all, /etcd (\d+\.\d+\.\d+)/g)}, on ${machines}.`;
+}
+
+function verdictCell({ own, withInit }: Row): string {
+  const emphasized = (verdict: string) => (verdict === "better" ? "**better**" : verdict);
+  const isOther = withInit !== undefined && ![own.verdict, NOT_KNOWN].includes(withInit.verdict);
+  return (
+    emphasized(own.verdict) + (isOther ? `; ${emphasized(withInit.verdict)} with the flags` : "")
+  );
+}
+
+/** `page` is bench/README.md, and `faultPage` is bench/fault-comparison.md. */
+export function headline(page: string, faultPage: string): string {
+  const sources = [
+    faultSource(faultPage),
+    steadySource(page),
+    throughputSource(page),
+    scenarioSource(page),
+  ].filter(({ rows }) => rows.length > 0);
+  const rows = sources.flatMap((source) => source.rows);
+  const hasInit = rows.some(({ withInit }) => withInit !== undefined);
+  const ifInit = (cell: string) => (hasInit ? [cell] : []);
+  const cells = rows.map((row) => [
+    ...[row.title, row.etcd, row.own.text],
+    ...ifInit(row.withInit?.text ?? ""),
+    verdictCell(row),
+  ]);
+  const head = ["", "etcd", "etcdx", ...ifInit("with the flags of `init`"), "etcdx is"];
+  return [table(head, cells), ...faultCounts(faultPage), captionOf(sources)].join("\n\n");
+}
+
+export function updateHeadline(): void {
+  const text = headline(readPage("bench/README.md"), readPage("bench/fault-comparison.md"));
+  updatePage("README.md", (page) => replacePart(page, "results", () => text));
 }

@@ -18,7 +18,7 @@ import {
   type ServerCommand,
 } from "../test/support/harness/server-command.ts";
 import type { Options } from "./options.ts";
-import { type Cells, MACHINE, table } from "./pages.ts";
+import { type Cells, table, VERSION_AND_MACHINE } from "./pages.ts";
 import { runProgram } from "./run-program.ts";
 import { newDirectory } from "./starts.ts";
 
@@ -140,7 +140,7 @@ async function costTable(options: Options): Promise<string> {
     ...results.flatMap((result) => result[at]?.slice(1) ?? []),
   ]);
   const conditions = `One member with ${count(options.keys)} uncompacted revisions of ${count(KEYS)} keys, and values of ${count(VALUE_BYTES)} bytes`;
-  return `${conditions}; one run on ${MACHINE}.\n\n${table(head, rows)}`;
+  return `${conditions}; one run with ${VERSION_AND_MACHINE}.\n\n${table(head, rows)}`;
 }
 
 async function archiveTable(options: Options): Promise<string> {
@@ -170,7 +170,7 @@ async function archiveTable(options: Options): Promise<string> {
     rows.push([count(period * puts), (run.millis / 1000).toFixed(1), count(run.residentMegabytes)]);
   }
   const conditions = `\`history KEY --from\`, with values of ${count(VALUE_BYTES)} bytes and a compaction after each ${count(puts)} writes`;
-  return `${conditions}; one run on ${MACHINE}.\n\n${table(["archived writes", "seconds", "peak resident memory, MB"], rows)}`;
+  return `${conditions}; one run with ${VERSION_AND_MACHINE}.\n\n${table(["archived writes", "seconds", "peak resident memory, MB"], rows)}`;
 }
 
 export async function runHistory(names: readonly string[], options: Options): Promise<string> {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// `npm run bench`. See bench/README.md.
+// `npm run bench`. See bench/method.md.
 
 import { backupSeconds, listBackup, runBackup } from "./backup.ts";
 import { buildsSeconds, listBuilds, runBuilds } from "./builds.ts";
@@ -11,19 +11,20 @@ import { daySeconds, listDay, runDay } from "./day/main.ts";
 import { distantSeconds, listDistant, runDistant } from "./distant.ts";
 import { compareFaults, listFaults } from "./faults/main.ts";
 import { comparePairs, listPairs } from "./faults/pairs/main.ts";
-import { headline } from "./headline.ts";
+import { updateHeadline } from "./headline.ts";
 import { historySeconds, listHistory, runHistory } from "./history.ts";
 import { largeSeconds, listLarge, runLarge } from "./large/main.ts";
 import { listObserver, observerSeconds, runObserver } from "./observer.ts";
 import { type Options, readOptions, USAGE } from "./options.ts";
-import { MACHINE, readPage, replacePart, SMOKE_NOTICE, updatePage } from "./pages.ts";
-import { listScenarios, runScenarios, scenarioSeconds } from "./scenarios/main.ts";
+import { readPage, replacePart, SMOKE_NOTICE, updatePage } from "./pages.ts";
+import { withoutUnknownRows } from "./report.ts";
+import { listScenarios, mergeScenarios, runScenarios, scenarioSeconds } from "./scenarios/main.ts";
 import { selectNames } from "./select.ts";
 import { reportFailure } from "./starts.ts";
 import { listSteadyState, runSteadyState, steadySeconds } from "./steady-state.ts";
 import { stealTime } from "./steal.ts";
 
-const [PAGE, CHART, README] = ["bench/README.md", "bench/curve.svg", "README.md"];
+const [PAGE, CHART] = ["bench/README.md", "bench/curve.svg"];
 
 interface Row {
   readonly name: string;
@@ -57,15 +58,17 @@ const PARTS: Record<Options["parts"][number], Part> = {
 };
 
 function publish(part: string, section: string): void {
-  updatePage(PAGE, (page) => replacePart(page, part, () => section));
+  const fresh = withoutUnknownRows(section);
+  const update = (old: string) => (part === "scenarios" ? mergeScenarios(old, fresh) : fresh);
+  updatePage(PAGE, (page) => replacePart(page, part, update));
   if (part === "curve") updatePage(CHART, () => curveChart(readPage(PAGE)));
-  if (!["day", "curve", "workloads"].includes(part)) return;
-  const table = headline(readPage(PAGE), MACHINE);
-  updatePage(README, (page) => replacePart(page, "results", () => table));
+  updateHeadline();
 }
 
 async function main(args: string[], signal: AbortSignal): Promise<void> {
   if (args.includes("--help")) return console.log(USAGE);
+  stealTime.reset();
+  if (args.includes("--update-readme")) return updateHeadline();
   requireGoLoad();
   const options = readOptions(args, signal);
   const rows = options.parts.flatMap((part) =>

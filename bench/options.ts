@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { ServerCommand } from "../test/support/harness/server-command.ts";
-import { serverNamed, shipped } from "./servers.ts";
+import { serverNamed, shipped, withInitFlags } from "./servers.ts";
 
 export const OUT_DIR = join(import.meta.dirname, "out");
 
@@ -27,17 +27,18 @@ Without PART, the first three run.
   --subject S    etcdx (default), etcd, the path of a built checkout of etcdx, or of a program;
                  flags may follow, as in 'etcdx --client-threads=2'
   --against S    a reference, named the same way, or none (etcd). Repeat it for more, or use commas
-  --redirect     faults: also runs the subject with --redirect-clients, as --update-docs always does
+  --init         curve, workloads, faults: also runs the subject with the flags that etcdx init writes
+  --redirect     faults: also runs the subject with --redirect-clients
   --baseline S   faults: also compares the subject with this server, such as the last release; only printed
   --only a,b     rows by name; a * stands for any text, as in 'list-*'
   --list         prints the rows; those in parentheses run only with --only
   --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does, without redirects and early apply.
                  pairs: only with those, not also with the defaults
   --starts N     how often new servers are measured; a ratio needs 3 (4; curve and distant 3; day and most scenarios 1).
-                 faults: the runs of each row, whose medians count (1; published rows of the README at least 3)
+                 faults: the runs of each row, whose medians count (1)
   --duration N   steady: seconds of each start, a multiple of 10 (120; curve 90; day 1200; builds 30; distant 10)
   --nodes N      steady: the size of the load (what takes about 60 % of the CPUs; day 100; distant 200)
-  --loads a,b    curve: the sizes of the load, in nodes (400,2000,5000)
+  --loads a,b    curve: the sizes of the load, in nodes (100,1000,5000)
   --rounds N     workloads: rounds in each start, after as many for warm-up (6); pairs: seeds
   --seconds N    length of a workload's round (0.2), or of a fault (12)
   --members N    workloads: members of each cluster; the rows of the store always have one (3)
@@ -49,7 +50,8 @@ Without PART, the first three run.
   --parallel N   faults: clusters that run concurrently (one for two CPUs); pairs: seeds (1)
   --warm N       faults: puts of each client before the fault; published rows name another number (800)
   --dir D        where the data directories go (the temporary directory)
-  --update-docs  writes the results into the manual; with faults, --only replaces single rows
+  --update-docs  writes the results into the manual; with faults and scenarios, --only replaces single rows
+  --update-readme  measures nothing, and derives the README's table from the pages again
   --smoke        every row once and tiny, but only one fault: checks the program, measures nothing`;
 
 const PARTS = [
@@ -73,7 +75,7 @@ const SMOKE_FAULT = "stalled-wal-leader";
 /** A smoke run of the steady state has no pauses, but one window after the first minute. */
 const SMOKE = { starts: 1, duration: 70, nodes: 10, rounds: 1, keys: 1000 };
 const SIZES = { full: "2,8,32", smoke: "0.01" };
-const LOADS = { full: "400,2000,5000", smoke: "10,20" };
+const LOADS = { full: "100,1000,5000", smoke: "10,20" };
 const SCALE_MAX = 100;
 const TEXT = { type: "string" } as const;
 const SWITCH = { type: "boolean", default: false } as const;
@@ -90,10 +92,15 @@ const FIXED_IN_DOCS = [
   "smoke",
   "shipped",
 ] as const;
+/** The parts that may publish with such an option nevertheless. */
+const FREE_IN_DOCS: Readonly<Record<string, readonly (string | undefined)[]>> = {
+  only: ["faults", "scenarios", "large"],
+  against: ["builds", "large", "day", "workloads"],
+};
 
 export interface Options {
   readonly parts: readonly (typeof PARTS)[number][];
-  /** The subject, then the references. */
+  /** The subject, then the references. With `--init`, the third is the subject with those flags. */
   readonly commands: readonly ServerCommand[];
   readonly baseline: ServerCommand | undefined;
   readonly comparesRedirect: boolean;
@@ -126,6 +133,7 @@ const FLAGS = {
   against: { ...TEXT, multiple: true },
   baseline: TEXT,
   redirect: SWITCH,
+  init: SWITCH,
   only: TEXT,
   starts: TEXT,
   duration: TEXT,
@@ -157,6 +165,15 @@ function serversNamed(texts: readonly string[]): ServerCommand[] {
   });
 }
 
+function addInitFlags(commands: ServerCommand[], part = ""): void {
+  const [subject, reference] = commands;
+  if (!["curve", "workloads", "faults"].includes(part)) {
+    throw new Error("--init is only for curve, workloads and faults");
+  }
+  if (subject === undefined || reference === undefined) throw new Error("--init needs a reference");
+  commands.splice(2, 0, withInitFlags(subject));
+}
+
 /** In ascending order, and each only once. */
 function numbersOf(flag: string, text: string, areWhole: boolean): number[] {
   const numbers = [...new Set(text.split(",").map(Number))].sort((a, b) => a - b);
@@ -179,9 +196,7 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   if (positionals.length > 0 && part === undefined) {
     throw new Error(`there is no part "${positionals.join(" ")}"; there are ${PARTS.join(", ")}`);
   }
-  const hasOwnReferences = ["builds", "large", "day", "workloads"].includes(part ?? "");
-  const free = part === "faults" ? "only" : hasOwnReferences ? "against" : undefined;
-  const changed = FIXED_IN_DOCS.find((flag) => flag !== free && values[flag]);
+  const changed = FIXED_IN_DOCS.find((flag) => values[flag] && !FREE_IN_DOCS[flag]?.includes(part));
   if (values["update-docs"] && changed) throw new Error(`--update-docs excludes --${changed}`);
   if (values["update-docs"] && part === "pairs") {
     throw new Error(`the results of "${part}" are not in the manual, so it has no --update-docs`);
@@ -205,6 +220,7 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
     throw new Error("--redirect and --baseline are only for faults");
   }
   const commands = values.list ? [] : serversNamed([values.subject ?? "etcdx", ...against]);
+  if (values.init && !values.list) addInitFlags(commands, part);
   const smoke: Partial<typeof SMOKE> = values.smoke ? SMOKE : {};
   const seconds = part === "faults" ? SECONDS.fault : SECONDS.round;
   const size = values.smoke ? "smoke" : "full";
@@ -214,7 +230,7 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
     parts: part === undefined ? ["steady", "workloads", "scenarios"] : [part],
     commands: values.shipped ? commands.map(shipped) : commands,
     baseline: values.baseline === undefined ? undefined : serverNamed(values.baseline),
-    comparesRedirect: values.redirect || values["update-docs"],
+    comparesRedirect: values.redirect,
     only: values.only ?? (values.smoke && part === "faults" ? SMOKE_FAULT : undefined),
     starts: positive("starts") ?? smoke.starts,
     duration: positive("duration", 10) ?? smoke.duration,

@@ -4,12 +4,17 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
+import manifest from "../package.json" with { type: "json" };
 import { stealTime } from "./steal.ts";
+import { measuredVersion } from "./version.ts";
 
 export type Cells = readonly string[];
 
 const ROOT = join(import.meta.dirname, "..");
-export const MACHINE = `${cpus().length} × ${cpus()[0]?.model}, Node ${process.versions.node}`;
+const MACHINE = `${cpus().length} × ${cpus()[0]?.model}, Node ${process.versions.node}`;
+export const VERSION = measuredVersion(manifest.version, readPage("CHANGELOG.md"));
+/** Every caption has this. */
+export const VERSION_AND_MACHINE = `etcdx ${VERSION} on ${MACHINE}`;
 export const SMOKE_NOTICE = "A smoke run only checks the program: these figures mean nothing.";
 
 export function table(head: Cells, rows: readonly Cells[], alignment = "--:"): string {
@@ -33,6 +38,11 @@ export function rowsOf(text: string): Cells[] {
   return linesOf(text).slice(2);
 }
 
+/** The paragraphs of `text` that are tables. */
+export function tablesOf(text: string): string[] {
+  return text.split(/\n\n+/).filter((paragraph) => paragraph.startsWith("|"));
+}
+
 /** Matches what is between `<!-- NAME -->` and `<!-- end of NAME -->`. */
 function patternOf(name: string): RegExp {
   return new RegExp(`(?<=<!-- ${name} -->\n).*?(?=<!-- end of ${name} -->)`, "s");
@@ -44,9 +54,17 @@ export function partOf(page: string, name: string): string {
   return part;
 }
 
+/** Empty if the page does not have the part. */
+export function optionalPartOf(page: string, name: string): string {
+  return patternOf(name).exec(page)?.[0] ?? "";
+}
+
+/** A part without results is only the line `<!-- NAME: not measured -->`, which this replaces. */
 export function replacePart(page: string, name: string, update: (old: string) => string): string {
-  const text = update(partOf(page, name));
-  return page.replace(patternOf(name), () => `\n${text}\n\n`);
+  const markers = `<!-- ${name} -->\n<!-- end of ${name} -->`;
+  const marked = page.replace(`<!-- ${name}: not measured -->`, markers);
+  const text = update(partOf(marked, name));
+  return marked.replace(patternOf(name), () => `\n${text}\n\n`);
 }
 
 /** Reads a file of this repository. */

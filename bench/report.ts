@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Results as Markdown. Every list of servers has the subject first, then the references.
 
-import { type Cells, MACHINE, table } from "./pages.ts";
+import { type Cells, headRowOf, rowsOf, table, VERSION_AND_MACHINE } from "./pages.ts";
+import { INIT_NAME } from "./servers.ts";
 import { estimate, geometricMean, isLevel, mean, SAMPLES_MIN } from "./statistics.ts";
 
 export const LEVEL = "level";
@@ -58,25 +59,34 @@ export function ratioCell(ratios: readonly number[]): string {
   return `${cell}, ${isWide ? NOT_KNOWN : LEVEL}`;
 }
 
-/** The positions of the servers for which a table has a column of ratios. */
-export function references({ names, starts }: Comparison): number[] {
-  return starts.length < SAMPLES_MIN ? [] : [...names.keys()].slice(1);
+/**
+ * The positions of the two servers in each column of ratios. The subject is compared with each
+ * reference, and the subject with the flags of `init` is compared with the first reference.
+ */
+export function ratioPairs({ names, starts }: Comparison): (readonly [number, number])[] {
+  if (starts.length < SAMPLES_MIN) return [];
+  return [...names.keys()].slice(1).map((at) => (names[at] === INIT_NAME ? [at, 1] : [0, at]));
 }
 
-/** The value of each server, then the ratio of the subject to each reference. */
+/** The value of each server, then the ratios. */
 export function cellsOf(comparison: Comparison, row: string): Cells {
   const { names, starts } = comparison;
-  const ratios = (at: number) => starts.map((it) => valueIn(it, 0, row) / valueIn(it, at, row));
   return [
     ...names.map((_, at) => valueCell(starts.map((start) => valueIn(start, at, row)))),
-    ...references(comparison).map((at) => ratioCell(ratios(at))),
+    ...ratioPairs(comparison).map(([own, other]) =>
+      ratioCell(starts.map((start) => valueIn(start, own, row) / valueIn(start, other, row))),
+    ),
   ];
 }
 
 export function headOf(comparison: Comparison, title = ""): Cells {
   const { names } = comparison;
-  const ratio = (at: number) => (names.length > 2 ? `ratio to ${names[at]}` : "ratio");
-  return [title, ...names, ...references(comparison).map((at) => `${ratio(at)} (95 % interval)`)];
+  const hasOneReference = names.filter((name) => name !== INIT_NAME).length <= 2;
+  const ratios = ratioPairs(comparison).map(([own, other]) => {
+    if (own !== 0) return "ratio with the flags of `init`";
+    return hasOneReference ? "ratio" : `ratio to ${names[other]}`;
+  });
+  return [title, ...names, ...ratios.map((text) => `${text} (95 % interval)`)];
 }
 
 export function comparisonTable(comparison: Comparison, rows = rowNames(comparison)): string {
@@ -96,13 +106,31 @@ export function prefixTable(comparison: Comparison, title: string): string {
   );
 }
 
-export function startsText({ starts }: Comparison): string {
+function startsText({ starts }: Comparison): string {
   return starts.length === 1 ? "a single measurement" : `${starts.length} starts`;
 }
 
 /** The line above a table. */
 export function caption(conditions: string, comparison: Comparison): string {
-  return `${conditions}; ${startsText(comparison)} on ${MACHINE}.`;
+  return `${conditions}; ${startsText(comparison)} with ${VERSION_AND_MACHINE}.`;
+}
+
+/** Counts of failures stay, since latencies omit the requests that failed. */
+function isUnknown([name = "", ...cells]: Cells): boolean {
+  const ratios = cells.filter((cell) => cell.includes("–"));
+  const isWide = ratios.length > 0 && ratios.every((cell) => cell.endsWith(NOT_KNOWN));
+  return isWide && !name.includes("failed");
+}
+
+/** Removes the rows that cannot tell the servers apart from each table, and names them below it. */
+export function withoutUnknownRows(section: string): string {
+  const paragraphs = section.split("\n\n").flatMap((text) => {
+    const names = rowsOf(text).flatMap((cells) => (isUnknown(cells) ? cells.slice(0, 1) : []));
+    if (names.length === 0) return [text];
+    const known = rowsOf(text).filter((cells) => !isUnknown(cells));
+    return [table(headRowOf(text), known), `Too noisy to compare: ${names.join("; ")}.`];
+  });
+  return paragraphs.join("\n\n");
 }
 
 /** Describes the figures that exceed their limits. One bad start is enough. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steady state at one load, with all clusters at the same time. See bench/README.md.
+// The steady state at one load, with all clusters at the same time. See bench/method.md.
 
 import { availableParallelism } from "node:os";
 import { trackMachineLoad } from "../test/support/harness/process-cpu.ts";

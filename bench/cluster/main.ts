@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The workloads: etcd's Go client sends requests as fast as the members respond. See bench/README.md.
+// The workloads: etcd's Go client sends requests as fast as the members respond. See bench/method.md.
 
 import type { Options } from "../options.ts";
 import { type Cells, table } from "../pages.ts";
@@ -11,11 +11,11 @@ import {
   type Figure,
   headOf,
   ratioCell,
-  references,
+  ratioPairs,
   rowNames,
   valueIn,
 } from "../report.ts";
-import { isEtcdx } from "../servers.ts";
+import { INIT_NAME, isEtcdx } from "../servers.ts";
 import { allEnded, repeatStarts, STARTS } from "../starts.ts";
 import { median, sum } from "../statistics.ts";
 import { listWorkloads, type Round, type Workload } from "./go-load.ts";
@@ -114,10 +114,10 @@ export function measureTable(comparison: Comparison, names: readonly string[], m
   const shown = names.filter((name) => measured.includes(workloadRow(name, measure)));
   const keys = shown.map((name) => workloadRow(name, measure));
   const rows: Cells[] = shown.map((name, at) => [name, ...cellsOf(comparison, keys[at] ?? "")]);
-  const medians = references(comparison).map((at) =>
+  const medians = ratioPairs(comparison).map(([own, other]) =>
     ratioCell(
       comparison.starts.map((start) =>
-        median(keys.map((key) => valueIn(start, 0, key) / valueIn(start, at, key))),
+        median(keys.map((key) => valueIn(start, own, key) / valueIn(start, other, key))),
       ),
     ),
   );
@@ -129,7 +129,7 @@ export function measureTable(comparison: Comparison, names: readonly string[], m
 
 function sectionOf(comparison: Comparison, names: readonly string[], options: Options): string {
   const { commands, members, keys, only } = options;
-  const isBuild = commands.map(isEtcdx);
+  const isBuild = commands.map((command) => isEtcdx(command) && command.name !== INIT_NAME);
   const builds = among(comparison, (at) => at === 0 || isBuild[at] === true);
   const tables = Object.values(MEASURES).map((measure) =>
     measure === MEASURES.mainThread
@@ -145,9 +145,9 @@ function sectionOf(comparison: Comparison, names: readonly string[], options: Op
 
 export async function runWorkloads(names: readonly string[], options: Options): Promise<string> {
   const all = await compareWorkloads(names, options);
-  if (!options.updatesDocs || all.names.length <= 2) return sectionOf(all, names, options);
+  const published = among(all, (at) => at < 2 || all.names[at] === INIT_NAME);
+  if (!options.updatesDocs) return sectionOf(all, names, options);
   // Further references, such as the last release, are only printed.
-  console.log(`\n${sectionOf(all, names, options)}`);
-  const published = among(all, (at) => at < 2);
+  if (published.names.length < all.names.length) console.log(`\n${sectionOf(all, names, options)}`);
   return sectionOf(published, names, options);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A light load for long enough to show members that have been running. See bench/README.md.
+// A light load for long enough to show members that have been running. See bench/method.md.
 
 import { drawChart } from "../chart.ts";
 import type { Options } from "../options.ts";

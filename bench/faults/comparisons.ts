@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Which servers of a row are compared in which table.
 
-import { type Cells, partOf, replacePart, table } from "../pages.ts";
+import { type Cells, optionalPartOf, replacePart, rowsOf, table } from "../pages.ts";
 import {
   type CaseResult,
   cellsOf,
@@ -13,15 +13,19 @@ import {
   type KubernetesObservation,
   type KubernetesView,
   mergeResults,
-  mergeRows,
   type Observation,
   type Outcome,
   TOLERANCE,
   worseRowsOf,
 } from "./report.ts";
+import { mergeTable } from "./runs.ts";
+import { updateSummary } from "./summary.ts";
 
-/** `redirecting` is the subject with `--redirect-clients`, `early` with `--early-apply`. The `baseline` is never published. */
-export type Role = "subject" | "reference" | "redirecting" | "early" | "baseline";
+/**
+ * `init` is the subject with the flags of `etcdx init`, `redirecting` with `--redirect-clients`, and
+ * `early` with `--early-apply`. The `baseline` is never published.
+ */
+export type Role = "subject" | "reference" | "init" | "redirecting" | "early" | "baseline";
 
 export interface RowResult<Seen> {
   readonly name: string;
@@ -47,7 +51,6 @@ function earlyRows({ early = [] }: Results, group: Group): Cells[] {
 }
 
 function flagSummary(rows: readonly Cells[]): string {
-  if (rows.length === 0) return "Not measured yet.";
   return `Worse with the flag than without, beyond the tolerance: ${worseRowsOf(rows)}.`;
 }
 
@@ -91,6 +94,7 @@ export function formatComparisons(results: Results): string {
   const paired = select(results, "subject", "reference");
   const comparisons = {
     "Subject / reference": paired.length > 0 ? paired : select(results, "subject"),
+    "With the flags of init / reference": select(results, "init", "reference"),
     "With --redirect-clients / without": select(results, "redirecting", "subject"),
     "Subject / baseline": select(results, "subject", "baseline"),
   };
@@ -118,24 +122,22 @@ export function mergeComparisons(
   order: readonly string[],
   run: string,
 ): string {
-  const names = [...results.go, ...(results.early ?? []), ...results.kubernetes].map(
-    ({ name }) => name,
-  );
-  let text = mergeResults(page, select(results, "subject", "reference"), order, run, names);
-  const update = (part: string, head: Cells, fresh: readonly Cells[]): Cells[] => {
-    const rows = mergeRows(partOf(page, part), fresh, order);
-    text = replacePart(text, part, () => table(head, rows));
-    return rows;
+  let text = mergeResults(page, select(results, "subject", "reference"), order, run);
+  text = mergeResults(text, select(results, "init", "reference"), order, run, "init-");
+  const update = (part: string, head: Cells, fresh: readonly Cells[]): void => {
+    if (fresh.length === 0) return;
+    text = replacePart(text, part, (old) => mergeTable(old, head, fresh, order, run));
   };
+  const updateFlag = (flag: string, groups: readonly Group[], of: (group: Group) => Cells[]) => {
+    for (const group of groups) update(`${flag}-${group}`, HEAD, of(group));
+    const parts = groups.map((group) => `${flag}-${group}`);
+    if (flag === "redirect") parts.push("kubernetes");
+    const rows = parts.flatMap((part) => rowsOf(optionalPartOf(text, part)));
+    if (rows.length > 0) text = replacePart(text, `${flag}-summary`, () => flagSummary(rows));
+  };
+  update("kubernetes", KUBERNETES_HEAD, results.kubernetes.map(kubernetesCells));
   const redirected = select(results, "redirecting", "subject");
-  const rows = GROUPS.flatMap((group) => {
-    const fresh = redirected.map((result) => cellsOf(result, group));
-    return update(`redirect-${group}`, HEAD, fresh);
-  });
-  rows.push(...update("kubernetes", KUBERNETES_HEAD, results.kubernetes.map(kubernetesCells)));
-  const early = EARLY_GROUPS.flatMap((group) =>
-    update(`early-${group}`, HEAD, earlyRows(results, group)),
-  );
-  text = replacePart(text, "early-summary", () => flagSummary(early));
-  return replacePart(text, "redirect-summary", () => flagSummary(rows));
+  updateFlag("redirect", GROUPS, (group) => redirected.map((result) => cellsOf(result, group)));
+  updateFlag("early", EARLY_GROUPS, (group) => earlyRows(results, group));
+  return updateSummary(text);
 }

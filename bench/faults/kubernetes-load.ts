@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the clients of a real kube-apiserver see. bench/fault-comparison.md describes the load.
+// What the clients of a real kube-apiserver see. bench/method.md describes the load.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { KubeApiserver } from "../../test/support/harness/kube-apiserver.ts";

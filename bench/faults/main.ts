@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// `npm run bench -- faults`. See bench/fault-comparison.md.
+// `npm run bench -- faults`. See bench/method.md.
 
 import { appendFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import manifest from "../../package.json" with { type: "json" };
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import { updateHeadline } from "../headline.ts";
 import { type Options, OUT_DIR } from "../options.ts";
-import { MACHINE, replacePart, table, updatePage } from "../pages.ts";
+import { replacePart, table, updatePage, VERSION_AND_MACHINE } from "../pages.ts";
 import { isEtcdx, shipped, withFlags } from "../servers.ts";
 import { balancedOrder } from "../statistics.ts";
 import { CASES, FAULTS, type FaultCase } from "./cases.ts";
@@ -18,26 +18,25 @@ import {
   type Role,
   type RowResult,
 } from "./comparisons.ts";
-import { faultHeadline, QUOTED_ROWS, QUOTED_RUNS, type QuotedRun } from "./headline.ts";
 import { medianOutcome } from "./median-outcome.ts";
 import { repeatUnsettled } from "./repeat.ts";
 import type { Outcome } from "./report.ts";
 import { hasNamespaces, runTogether, type Trial } from "./together.ts";
 
-const [PAGE, README] = ["bench/fault-comparison.md", "README.md"];
+const [PAGE, METHOD] = ["bench/fault-comparison.md", "bench/method.md"];
 const REDIRECT = "--redirect-clients";
 const EARLY_APPLY = "--early-apply";
 /** With fewer, two clusters of etcdx saturate the CPUs, and the rows measure that. */
 const CPUS_PER_CLUSTER = 2;
 
-/** They replace the harness's two client threads, and the shipped flags that have their own rows. */
-const DEFAULTS = { "--client-threads": "-1", [REDIRECT]: "false", [EARLY_APPLY]: "false" };
+/** They turn off the shipped flags that have their own tables. */
+const DEFAULTS = { [REDIRECT]: "false", [EARLY_APPLY]: "false" };
 
 function configured(command: ServerCommand): ServerCommand {
   const flags = Object.entries(DEFAULTS)
     .filter(([name]) => isEtcdx(command) && !command.words.some((word) => word.startsWith(name)))
     .map((pair) => pair.join("="));
-  return shipped(withFlags(command, ...flags));
+  return { ...shipped(withFlags(command, ...flags)), hasDefaultThreads: true };
 }
 
 interface RowTrial extends Trial {
@@ -45,22 +44,23 @@ interface RowTrial extends Trial {
 }
 
 function trialsOf({ name, load }: FaultCase, options: Options): RowTrial[] {
-  const [subject, reference] = options.commands;
+  const [subject, reference, withInit] = options.commands;
   const flagged = (flag: string) =>
     subject && { ...withFlags(subject, flag), name: `${subject.name} ${flag}` };
   const isEarly = load === "early";
+  const redirects = load === "kubernetes" || (options.comparesRedirect && !isEarly);
   const servers = [
     ["subject", subject],
     ["reference", reference],
-    ["redirecting", options.comparesRedirect && !isEarly ? flagged(REDIRECT) : undefined],
+    ["init", load === "go" ? withInit : undefined],
+    ["redirecting", redirects ? flagged(REDIRECT) : undefined],
     ["early", isEarly ? flagged(EARLY_APPLY) : undefined],
     ["baseline", load === "go" ? options.baseline : undefined],
   ] as const;
   const trials = servers.flatMap(([role, server]) =>
-    server ? [{ name, role, server: configured(server) }] : [],
+    server ? [{ name, role, server: role === "init" ? server : configured(server) }] : [],
   );
-  const runsMin = options.updatesDocs && QUOTED_ROWS.has(name) ? QUOTED_RUNS : 1;
-  const length = Math.max(options.starts ?? 1, runsMin);
+  const length = options.starts ?? 1;
   return Array.from({ length }, (_, run) => balancedOrder(trials, run)).flat();
 }
 
@@ -78,27 +78,26 @@ export function schedule(cases: readonly FaultCase[], options: Options): RowTria
 
 function publishRows(
   results: Results,
-  runs: readonly QuotedRun[],
   { commands, warmPuts, starts = 1, parallel = 1 }: Options,
 ): void {
   const warmUp = warmPuts === undefined ? "" : `, a warm-up of ${warmPuts} puts`;
-  const medians = starts > 1 ? `, medians of ${starts} runs` : "";
+  const runs = starts > 1 ? `medians of ${starts} runs` : "single runs";
   const together = parallel > 1 ? `, ${parallel} clusters at once` : "";
-  const run = `${manifest.version} / ${commands[1]?.name}, ${MACHINE}${warmUp}${medians}${together}`;
+  const run = `${VERSION_AND_MACHINE}, beside ${commands[1]?.name}; ${runs}${warmUp}${together}`;
   const order = CASES.map(({ name }) => name);
   const faults = FAULTS.map(({ name, text }) => [name, text]);
-  updatePage(PAGE, (page) =>
-    replacePart(mergeComparisons(page, results, order, run), "faults", () =>
-      table(["fault", "what happens"], faults, "---"),
-    ),
-  );
-  const complete = [...results.go, ...(results.early ?? [])].map(({ name }) => name);
-  const quoted = runs.filter(({ name }) => complete.includes(name));
-  updatePage(README, (page) => replacePart(page, "faults", (old) => faultHeadline(old, quoted)));
+  updatePage(PAGE, (page) => mergeComparisons(page, results, order, run));
+  const descriptions = table(["fault", "what happens"], faults, "---");
+  updatePage(METHOD, (page) => replacePart(page, "faults", () => descriptions));
+  updateHeadline();
 }
 
 export function listFaults() {
-  return CASES.map(({ name, fault }) => ({ name, text: fault.text }));
+  return CASES.map(({ name, fault, load }) => ({
+    name,
+    text: fault.text,
+    isOptional: load !== "go",
+  }));
 }
 
 /** Prints the outcome of a trial, and appends it to bench/out/faults.jsonl. */
@@ -148,7 +147,7 @@ export async function compareFaults(names: readonly string[], options: Options):
         record(trial, outcome, Math.round((performance.now() - startMs) / 1000));
       }
       // After each group, so that an interrupted run keeps its rows.
-      if (options.updatesDocs) publishRows(completeRows(), ended as QuotedRun[], options);
+      if (options.updatesDocs) publishRows(completeRows(), options);
     }
   } finally {
     console.log(`\n${formatComparisons(completeRows())}`);

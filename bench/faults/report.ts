@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The tables of bench/fault-comparison.md. Each pair has the subject first, then the reference.
 
-import { type Cells, partOf, replacePart, rowsOf, table } from "../pages.ts";
+import { type Cells, optionalPartOf, replacePart, rowsOf, table } from "../pages.ts";
 import type { Unmeasured } from "./fault.ts";
+import { mergeRows, mergeTable } from "./runs.ts";
 
 /** What a group of clients saw; test/interop/go/load/observe.go measures it. */
 export interface View {
@@ -62,7 +63,7 @@ const P99_FACTOR_MAX = 2;
 const REASON_CHARACTERS_MAX = 160;
 export const GROUPS: readonly Group[] = ["healthy", "all"];
 const NO_CAUSE = "Not measured yet.";
-const OTHER_ROWS = "all that are not named below";
+const INIT_INTRO = "With [the flags of `init`](method.md#publishing-results):\n\n";
 export const HEAD = [
   "fault",
   "write gap, s",
@@ -74,7 +75,6 @@ export const HEAD = [
   "elections",
 ];
 const P99_COLUMN = HEAD.indexOf("p99, ms");
-const LEASES_COLUMN = HEAD.indexOf("leases lost");
 
 /** The values of the servers in a cell; two NaN if it has fewer than two. */
 export function valuesOf(cell = ""): [number, number, ...number[]] {
@@ -82,7 +82,7 @@ export function valuesOf(cell = ""): [number, number, ...number[]] {
   return [Number(first), Number(second), ...more.map(Number)];
 }
 
-function hasHighP99(cells: Cells): boolean {
+export function hasHighP99(cells: Cells): boolean {
   const [subject, reference] = valuesOf(cells[P99_COLUMN]);
   return subject > P99_FACTOR_MAX * reference;
 }
@@ -97,42 +97,11 @@ export function worseRowsOf(rows: readonly Cells[]): string {
   return [...names].join(", ") || "no row";
 }
 
-/** Marks are derived from the cells, so that the rows of earlier runs get them too. */
 function markP99(cells: Cells): Cells {
-  const [plain = ""] = (cells[P99_COLUMN] ?? "").split(" (");
+  const plain = cells[P99_COLUMN] ?? "";
   const [subject, reference] = valuesOf(plain);
   const mark = hasHighP99(cells) ? ` (**${(subject / reference).toFixed(1)}×**)` : "";
   return cells.with(P99_COLUMN, plain + mark);
-}
-
-function summaryOf(groups: readonly (readonly Cells[])[]): string {
-  const count = (text: string, holds: (cells: Cells) => boolean) => [
-    text,
-    ...groups.map((rows) => `${rows.filter(holds).length} of ${rows.length}`),
-  ];
-  const loses = (server: 0 | 1) => (cells: Cells) => valuesOf(cells[LEASES_COLUMN])[server] > 0;
-  const counts = table(
-    ["rows in which", "clients of healthy members", "clients with all endpoints"],
-    [
-      count("etcdx is worse than etcd by more than the tolerance", isBeyondTolerance),
-      count("etcdx has more than twice etcd's p99", hasHighP99),
-      count("etcdx loses leases", loses(0)),
-      count("etcd loses leases", loses(1)),
-    ],
-  );
-  return `${counts}\n\nBeyond the tolerance: ${worseRowsOf(groups.flat())}.`;
-}
-
-/** Which rows each run has measured. Rows that are not named come from the last complete run. */
-function mergeRuns(old: string, names: readonly string[], isComplete: boolean, run: string) {
-  const runs = new Map<string, string[]>();
-  for (const [earlier = "", rows = ""] of isComplete ? [] : rowsOf(old)) {
-    const kept = rows.split(", ").filter((name) => !names.includes(name));
-    runs.set(earlier, kept);
-  }
-  runs.set(run, isComplete ? [OTHER_ROWS] : [...(runs.get(run) ?? []), ...names]);
-  const rows = [...runs].flatMap(([text, own]) => (own.length > 0 ? [[text, own.join(", ")]] : []));
-  return table(["versions and machine", "rows"], rows, "---");
 }
 
 export function gapToleranceSeconds(hasElections: boolean): number {
@@ -194,38 +163,31 @@ export function formatResults(results: readonly CaseResult[]): string {
   ].join("\n\n");
 }
 
-/** The rows of the table `old`, each replaced by the first fresh row of its name. */
-export function mergeRows(old: string, fresh: readonly Cells[], order: readonly string[]): Cells[] {
-  const rows = [...fresh, ...rowsOf(old)];
-  return order.flatMap((name) => rows.filter(([first]) => first === name).slice(0, 1));
-}
-
 /**
- * Puts the results into the page, and keeps its other rows. `order` has the names of all rows. A
- * row that is worse than etcd gets a line in the table of causes; a cause that was written stays.
- * `names` has all rows that this run has measured, including those of other tables.
+ * Puts the results into the tables whose names begin with `prefix`, and keeps their other rows.
+ * `order` has the names of all rows. A row that is worse than etcd gets a line in the table of
+ * causes; a cause that was written stays.
  */
 export function mergeResults(
   page: string,
   results: readonly CaseResult[],
   order: readonly string[],
   run: string,
-  names = results.map(({ name }) => name),
+  prefix: "" | "init-" = "",
 ): string {
+  if (results.length === 0) return page;
+  const intro = prefix === "" ? "" : INIT_INTRO;
   let text = page;
-  const groups = GROUPS.map((group) => {
-    const fresh = results.map((result) => cellsOf(result, group));
-    const rows = mergeRows(partOf(page, group), fresh, order).map(markP99);
-    text = replacePart(text, group, () => table(HEAD, rows));
-    return rows;
-  });
-  text = replacePart(text, "summary", () => summaryOf(groups));
-  text = replacePart(text, "causes", (old) => {
+  for (const group of GROUPS) {
+    const fresh = results.map((result) => markP99(cellsOf(result, group)));
+    const merged = (old: string) => intro + mergeTable(old, HEAD, fresh, order, run);
+    text = replacePart(text, prefix + group, merged);
+  }
+  const parts = GROUPS.flatMap((group) => [group, `init-${group}`]);
+  const worse = parts.flatMap((it) => rowsOf(optionalPartOf(text, it))).filter(isBeyondTolerance);
+  return replacePart(text, "causes", (old) => {
     const written = rowsOf(old).filter(([, cause]) => cause !== NO_CAUSE);
-    const worse = groups.flat().filter(isBeyondTolerance);
     const missing = worse.map(([name = ""]) => [name, NO_CAUSE]);
     return table(["fault", "cause"], mergeRows("", [...written, ...missing], order), "---");
   });
-  const isComplete = names.length === order.length;
-  return replacePart(text, "runs", (old) => mergeRuns(old, names, isComplete, run));
 }

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// The whole life of a large store, at several sizes. See bench/README.md.
+// The whole life of a large store, at several sizes. See bench/method.md.
 
 import { once } from "node:events";
 import { statfsSync } from "node:fs";
 import { join } from "node:path";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import { type Options, OUT_DIR } from "../options.ts";
+import { VERSION } from "../pages.ts";
 import { reportFailure } from "../starts.ts";
 import { sum } from "../statistics.ts";
 import { type Life, lifeTables, savedLives, saveLife } from "./results.ts";
 import { STEPS, type Step } from "./steps.ts";
 import { LargeStore, type StepResult } from "./store.ts";
 
-const RESULTS_DIR = join(OUT_DIR, "large");
+/** A table has one caption, so the results of other versions must not enter it. */
+const RESULTS_DIR = join(OUT_DIR, "large", VERSION);
 /** Two copies, each with up to 1.5 times the values. */
 const DISK_FACTOR = 3;
 /** etcd keeps the WAL of 10,000 transactions, and its last segments. */

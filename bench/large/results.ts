@@ -3,8 +3,7 @@
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ETCDX_VERSION } from "../../src/api/versions.ts";
-import { MACHINE, table } from "../pages.ts";
+import { table, VERSION_AND_MACHINE } from "../pages.ts";
 import type { StepResult } from "./store.ts";
 
 /** Below this, a cost at the smallest size is mostly noise. */
@@ -82,9 +81,7 @@ export function lifeTables(all: readonly Life[], subject: string): string {
     return table([TITLES[measure], ...heads], filled);
   });
   const own = lives.filter(({ server }) => server === subject);
-  return [
-    `Single measurements of etcdx ${ETCDX_VERSION}, on ${MACHINE}.`,
-    ...tables,
-    ...growth(own),
-  ].join("\n\n");
+  return [`Single measurements with ${VERSION_AND_MACHINE}.`, ...tables, ...growth(own)].join(
+    "\n\n",
+  );
 }

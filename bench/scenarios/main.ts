@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The scenarios: situations that a workload cannot show. See bench/README.md.
+// The scenarios: situations that a workload cannot show. See bench/method.md.
 
-import { ETCDX_VERSION } from "../../src/api/versions.ts";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import type { Options } from "../options.ts";
-import { MACHINE } from "../pages.ts";
-import { comparisonTable, type Figure, startsText, violations } from "../report.ts";
+import { caption, comparisonTable, type Figure, violations } from "../report.ts";
 import { isEtcdx } from "../servers.ts";
 import { newDirectory, repeatStarts, reportFailure } from "../starts.ts";
 import { balancedOrder, sum } from "../statistics.ts";
@@ -72,11 +70,11 @@ async function runScenario(scenario: Scenario, options: Options): Promise<string
     const own = comparison.starts.flatMap(([subject = []]) => subject);
     for (const text of violations(own)) reportFailure(scenario.name, text);
   }
-  return `${scenario.text} From ${startsText(comparison)}:\n\n${comparisonTable(comparison)}`;
+  return `${caption(scenario.text.replace(/\.$/, ""), comparison)}\n\n${comparisonTable(comparison)}`;
 }
 
 export async function runScenarios(names: readonly string[], given: Options): Promise<string> {
-  const sections = [`etcdx ${ETCDX_VERSION}, on ${MACHINE}.`];
+  const sections: string[] = [];
   for (const scenario of SCENARIOS.filter(({ name }) => names.includes(name))) {
     const options = optionsOf(scenario, given);
     if (options.commands.length === 0) continue;
@@ -88,4 +86,16 @@ export async function runScenarios(names: readonly string[], given: Options): Pr
     sections.push(`### ${scenario.name}`, text);
   }
   return sections.join("\n\n");
+}
+
+/** The text of each scenario in a published part, with its heading. */
+export function scenarioSections(part: string): Map<string, string> {
+  const sections = part.split(/^(?=### )/m).map((text) => text.trim());
+  return new Map(sections.map((text) => [/^### (.*)/.exec(text)?.[1] ?? "", text]));
+}
+
+/** The scenarios of `fresh`, and those of `old` that have not run again. */
+export function mergeScenarios(old: string, fresh: string): string {
+  const sections = new Map([...scenarioSections(old), ...scenarioSections(fresh)]);
+  return SCENARIOS.flatMap(({ name }) => sections.get(name) ?? []).join("\n\n");
 }

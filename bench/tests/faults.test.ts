@@ -3,11 +3,13 @@
 import { expect, test } from "vitest";
 import { CASES } from "../faults/cases.ts";
 import { formatComparisons, mergeComparisons } from "../faults/comparisons.ts";
-import { faultHeadline, type QuotedRun } from "../faults/headline.ts";
 import { schedule } from "../faults/main.ts";
 import { medianOutcome } from "../faults/median-outcome.ts";
 import { repeatUnsettled } from "../faults/repeat.ts";
 import { formatResults, mergeResults, type Outcome } from "../faults/report.ts";
+import { runOf } from "../faults/runs.ts";
+import { updateSummary } from "../faults/summary.ts";
+import { headline } from "../headline.ts";
 import { readOptions } from "../options.ts";
 import { partOf, readPage, rowsOf } from "../pages.ts";
 
@@ -17,7 +19,8 @@ const EMPTY_PAGE = [
   "healthy",
   "all",
   "causes",
-  "runs",
+  "init-healthy",
+  "init-all",
   "redirect-summary",
   "redirect-healthy",
   "redirect-all",
@@ -91,44 +94,59 @@ test("a row that did not run has no figures, and the output has its reason", () 
   expect(output).toContain("kill: skipped: no loop device / seen");
 });
 
-test("the summary counts the rows of all runs", () => {
-  const first = merge(EMPTY_PAGE, "kill", outcome({ p99Millis: 30 }));
-  const summary = partOf(
-    merge(first, "pause", outcome({ leasesLost: 1, p99Millis: 30 })),
-    "summary",
-  );
-  const counts = rowsOf(summary).map(([, healthy]) => healthy);
-  expect(counts).toEqual(["1 of 2", "2 of 2", "1 of 2", "0 of 2"]);
-  expect(summary).toContain("Beyond the tolerance: `pause`.");
+test("the summary counts better, equal and worse rows, without the row that has no fault", () => {
+  const pairs = {
+    none: [{ p99Millis: 30 }, {}],
+    better: [{}, { writeGapMillis: 700 }],
+    atTolerance: [{ writeGapMillis: 600 }, { writeGapMillis: 1100 }],
+    afterElections: [{ elections: 1 }, { writeGapMillis: 900, elections: 1 }],
+    mixed: [{ leasesLost: 1, p99Millis: 30 }, { failedPercent: 50 }],
+  };
+  const results = Object.entries(pairs).map(([name, seen]) => ({
+    name,
+    outcomes: seen.map((each) => outcome(each)),
+  }));
+  const page = updateSummary(mergeResults(EMPTY_PAGE, results, Object.keys(pairs), "here"));
+  const counts = rowsOf(partOf(page, "summary")).map(([, healthy]) => healthy);
+  expect(counts).toEqual(["1 of 4", "2 of 4", "1 of 4", "1 of 4", "1 of 4", "0 of 4"]);
+  expect(partOf(page, "summary")).toContain("Worse than etcd: `mixed`.");
 });
 
-test("the page names the run of each row", () => {
+test("each table names the run of each row, and forgets a run without rows", () => {
   const results = ORDER.map((name) => ({ name, outcomes: [outcome(), outcome()] }));
-  const partial = merge(mergeResults(EMPTY_PAGE, results, ORDER, "there"), "kill", outcome());
-  expect(rowsOf(partOf(partial, "runs"))).toEqual([
-    ["there", "all that are not named below"],
-    ["here", "kill"],
-  ]);
-  expect(rowsOf(partOf(mergeResults(partial, results, ORDER, "new"), "runs"))).toHaveLength(1);
+  const partial = merge(mergeResults(EMPTY_PAGE, results, ORDER, "there"), "pause", outcome());
+  expect(ORDER.map((name) => runOf(partOf(partial, "all"), name))).toEqual(["there", "here"]);
+  expect(partOf(mergeResults(partial, results, ORDER, "new"), "all")).toMatch(
+    /\|\n\nMeasured with new\.\n\n$/,
+  );
 });
 
-test("the summary and marks of the manual follow from its tables", () => {
+test("the summaries of the manual follow from its tables", () => {
   const page = readPage("bench/fault-comparison.md");
   const order = CASES.map(({ name }) => name);
   expect(mergeComparisons(page, { go: [], kubernetes: [] }, order, "")).toBe(page);
 });
 
-test("the README has the range of each server's runs, and keeps the rows of other faults", () => {
-  const runs = (name: string, role: QuotedRun["role"], ...percents: number[]) =>
-    percents.map((failedPercent) => ({ name, role, outcome: outcome({ failedPercent }) }));
-  const first = faultHeadline("", [
-    ...runs("partition-leader", "reference", 20, 18, 21.26),
-    ...runs("partition-leader", "subject", 15.5, 15.5, 15.5),
-    ...runs("partition-leader", "redirecting", 0.4, 0, 0),
-  ]);
-  const [crash, partition] = rowsOf(faultHeadline(first, runs("kill-leader", "subject", 1, 2)));
-  expect(partition?.slice(1)).toEqual(["18–21.3 %", "15.5 %", "0–0.4 % with `--redirect-clients`"]);
-  expect(crash?.[2]).toBe("not measured");
+test("the flags of init are compared with etcd, in the page and in the README", () => {
+  const outcomes = {
+    subject: outcome({ failedPercent: 14 }),
+    reference: outcome({ failedPercent: 17 }),
+    init: outcome({ failedPercent: 0.4 }),
+  };
+  const name = "partition-leader";
+  const page = mergeComparisons(
+    EMPTY_PAGE,
+    { go: [{ name, outcomes }], kubernetes: [] },
+    [name],
+    "",
+  );
+  expect(partOf(page, "init-all")).toContain("| 0.4 / 17.0 |");
+  expect(partOf(page, "summary")).toContain(
+    "| etcdx is better | 0 of 1 | 0 of 1 | 1 of 1 | 1 of 1 |",
+  );
+  expect(headline("", page)).toContain(
+    "| 17 % | 14 % | 0.4 % | about the same; **better** with the flags |",
+  );
 });
 
 test("several runs give medians and the most lost leases, unless one has failed", () => {
@@ -185,6 +203,7 @@ test.each([
 test.each([
   ["none", "--smoke --parallel=2", ["a, b"]],
   ["none", "--redirect --baseline=c --parallel=3", ["a, b, a --redirect-clients", "c"]],
+  ["none", "--init --parallel=3", ["a, b, a"]],
   ["none", "--starts=2 --parallel=1", ["a", "b", "b", "a"]],
   ["early-none", "--redirect --parallel=3", ["a, b, a --early-apply"]],
   ["flood", "--redirect --parallel=3", ["a", "b", "a --redirect-clients"]],

@@ -8,7 +8,7 @@ import { runCurve } from "../curve.ts";
 import { curveChart } from "../curve-chart.ts";
 import { headline } from "../headline.ts";
 import { readOptions } from "../options.ts";
-import { MACHINE, readPage, replacePart, rowsOf } from "../pages.ts";
+import { partOf, readPage, replacePart, rowsOf, VERSION, VERSION_AND_MACHINE } from "../pages.ts";
 import {
   type Comparison,
   caption,
@@ -16,9 +16,13 @@ import {
   prefixTable,
   ratioCell,
   violations,
+  withoutUnknownRows,
 } from "../report.ts";
+import { mergeScenarios } from "../scenarios/main.ts";
 import { selectNames } from "../select.ts";
+import { INIT_NAME } from "../servers.ts";
 import { repeatStarts } from "../starts.ts";
+import { markReleased, measuredVersion } from "../version.ts";
 
 const { signal } = new AbortController();
 
@@ -58,68 +62,106 @@ test("the build against itself has its own table, and a count of the level rows"
   expect(count).toContain("1 of 2 intervals include");
 });
 
-/** A page whose curve has three loads. The subject is worst in the gets of the second. */
-function pageWithCurve(): string {
-  const rows = (nodes: string, p99: number[], cpu: number[], gets: number[]) => ({
-    [`${nodes} nodes: CPU time of all members, ms/s`]: cpu,
-    [`${nodes} nodes: write, p99, ms`]: p99,
-    [`${nodes} nodes: get, p99, ms`]: gets,
-    [`${nodes} nodes: failed requests`]: [0, 0],
-  });
-  const curve = comparisonOf({
-    ...rows("400", [20, 10], [300, 100], [1, 1]),
-    ...rows("2,000", [20, 50], [600, 600], [12, 1]),
-    ...rows("5,000", [50, 200], [1200, 1500], [1, 1]),
-  });
-  const tables = ["400", "2,000", "5,000"].map((nodes) => prefixTable(curve, `${nodes} nodes`));
-  const workloads = comparisonOf({ "x: ops": [8, 1], "y: ops": [1, 2], "z: ops": [3, 1] });
-  const part = (name: string, ...texts: string[]) =>
-    [`<!-- ${name} -->`, caption("A load", curve), ...texts, `<!-- end of ${name} -->\n`].join(
-      "\n\n",
-    );
-  const last = "three members, minutes 16 to 20";
-  const day = comparisonOf(
-    {
-      [`${last}: CPU time of all members, ms/s`]: [160, 140],
-      [`${last}: written to the device, kB/s`]: [900, 1500],
-      [`${last}: flushes of the device, 1/s`]: [90, 30],
-    },
-    [1],
-  );
-  return (
-    part("day", prefixTable(day, last)) +
-    part("curve", ...tables) +
-    part("workloads", measureTable(workloads, ["x", "y", "skipped", "z"], "ops"))
-  );
-}
-
-test("the README has only figures with an interval that supports them", () => {
-  const unknown = ratioCell([0.1, 0.4, 1.2]);
-  expect(unknown).toMatch(/\), not known$/);
-  const text = headline(pageWithCurve().replace("**12.00 (11.71–12.30)**", unknown), MACHINE);
-  expect(rowsOf(text).filter(([title]) => !title?.startsWith("400 nodes"))).toEqual([
-    ["2,000 nodes: CPU time of all members, millicores", "600", "600", "1.00 (0.98–1.03)"],
-    ["2,000 nodes: a slow write (p99), ms", "50", "20", "0.40 (0.39–0.41)"],
+test("the flags of init are compared with the first reference, not with the subject", () => {
+  const comparison = { ...comparisonOf({ cpu: [200, 100, 300] }), names: ["a", "b", INIT_NAME] };
+  expect(rowsOf(comparisonTable(comparison))).toEqual([
+    ["cpu", "200", "100", "300", "**2.00 (1.95–2.05)**", "**3.00 (3.00–3.00)**"],
   ]);
-  expect(text).toContain(
-    "3 workloads is 3.00 (2.93–3.08) times etcd's. The worst workload, `y`, has 0.50 (0.49–0.51).",
+});
+
+test("--init adds the subject with the shipped flags and the default client threads", () => {
+  const args = "curve --init --subject=a --against=b,c".split(" ");
+  const { commands } = readOptions(args, signal);
+  expect(commands.map(({ name }) => name)).toEqual(["a", "b", INIT_NAME, "c"]);
+  expect(commands[2]).toMatchObject({ words: ["a"], hasDefaultThreads: true });
+});
+
+test("a row that cannot tell the servers apart is named, but not published", () => {
+  const unknown = ratioCell([0.1, 0.4, 1.2]);
+  const rows = comparisonOf({ cpu: [2, 1], p99: [3, 1], "failed requests": [3, 1] });
+  const noisy = comparisonTable(rows).replaceAll("**3.00 (2.93–3.08)**", unknown);
+  const published = withoutUnknownRows(noisy);
+  expect(rowsOf(published).map(([name]) => name)).toEqual(["cpu", "failed requests"]);
+  expect(published).toMatch(/\|\n\nToo noisy to compare: p99\.$/);
+});
+
+test.each([
+  ["0.9.0", "\n## 0.9.0\n", "0.9.0"],
+  ["0.9.0", "\n## Unreleased\n\n## 0.9.0\n", "0.10.0 (unreleased)"],
+  ["1.0.0", "\n## Unreleased\n\n## 0.9.0\n", "1.0.0 (unreleased)"],
+])("the package %s with the changelog %j is measured as %s", (version, changelog, measured) => {
+  expect(measuredVersion(version, changelog)).toBe(measured);
+});
+
+test("a release claims only the figures of its own version", () => {
+  const page = "etcdx 0.9.0 (unreleased), etcdx 10.9.0 (unreleased)";
+  expect(markReleased(page, "0.9.0")).toBe("etcdx 0.9.0, etcdx 10.9.0 (unreleased)");
+});
+
+test("a scenario that runs again replaces only its own section", () => {
+  const old = "\n### memory\n\nold\n\n### ctl-get\n\nold\n\n";
+  expect(mergeScenarios(old, "### flood\n\nnew\n\n### ctl-get\n\nnew")).toBe(
+    "### flood\n\nnew\n\n### memory\n\nold\n\n### ctl-get\n\nnew",
   );
 });
 
-test("the README has only figures of one machine", () => {
-  const page = pageWithCurve();
-  const changed = (from: string, to: string) => headline(page.replaceAll(from, to), MACHINE);
-  expect(rowsOf(changed(MACHINE, "2 × Z80"))).toEqual([]);
-  expect(changed(process.versions.node, "26.0.0")).toBe(headline(page, MACHINE));
+/** A page with the workloads, and a curve of three loads. */
+function pageWithCurve(): string {
+  const names = ["etcdx", "etcd 3.7.5", INIT_NAME];
+  const rows = (nodes: string, memory: number[], cpu: number[]) => ({
+    [`${nodes} nodes: CPU time of all members, ms/s`]: cpu,
+    [`${nodes} nodes: anonymous memory of a member, MiB`]: memory,
+    [`${nodes} nodes: failed requests`]: [0, 0, 0],
+  });
+  const curve = comparisonOf({
+    ...rows("400", [20, 10, 20], [300, 100, 50]),
+    ...rows("2,000", [20, 50, 20], [600, 600, 600]),
+    ...rows("5,000", [50, 200, 50], [1500, 1500, 1800]),
+  });
+  const tables = ["400", "2,000", "5,000"].map((nodes) =>
+    prefixTable({ ...curve, names }, `${nodes} nodes`),
+  );
+  const workloads = comparisonOf({ "x: ops": [8, 1, 4], "y: ops": [1, 2, 1], "z: ops": [3, 1, 2] });
+  const part = (name: string, ...texts: string[]) =>
+    replacePart(`<!-- ${name}: not measured -->\n`, name, () =>
+      [caption("A load", curve), ...texts].join("\n\n"),
+    );
+  const throughput = measureTable({ ...workloads, names }, ["x", "y", "skipped", "z"], "ops");
+  return part("curve", ...tables) + part("workloads", throughput);
+}
+
+test("the README has the lightest and the heaviest load, and the worst workload", () => {
+  const text = headline(pageWithCurve(), "");
+  expect(rowsOf(text).map((cells) => cells.join(" | "))).toEqual([
+    "400 nodes: CPU time of all members | 100 millicores | 300 millicores | 50 millicores | worse; **better** with the flags",
+    "400 nodes: memory of a member | 10 MiB | 20 MiB | 20 MiB | worse",
+    "5,000 nodes: CPU time of all members | 1,500 millicores | 1,500 millicores | 1,800 millicores | about the same; worse with the flags",
+    "5,000 nodes: memory of a member | 200 MiB | 50 MiB | 50 MiB | **better**",
+    "Full load: throughput, median of all workloads | 100 % | 300 % | 200 % | **better**",
+    "Full load: the worst workload, `y` | 2 ops/s | 1 ops/s | 1 ops/s | worse",
+  ]);
+  expect(text).toContain(`Measured with etcdx ${VERSION}, beside etcd 3.7.5, on `);
+});
+
+test("the README says which of its rows are of which version and machine", () => {
+  const page = pageWithCurve().replace(VERSION_AND_MACHINE, "etcdx 0.1.0 on 2 × Z80, Node 1.0.0");
+  expect(headline(page, "")).toContain(`etcdx 0.1.0 (nodes); ${VERSION} (full load), beside`);
+  expect(headline(page, "")).toContain("2 × Z80");
 });
 
 test.each(["7 | 0", "0 | 7"])("the README shows the failed requests %s", (cells) => {
-  const page = pageWithCurve().replaceAll("failed requests | 0 | 0", `failed requests | ${cells}`);
-  expect(rowsOf(headline(page, MACHINE)).at(-1)?.slice(1, 3)).toEqual(cells.split(" | ").reverse());
+  const page = pageWithCurve().replace("failed requests | 0 | 0", `failed requests | ${cells}`);
+  const row = rowsOf(headline(page, "")).find(([title]) => title === "400 nodes: failed requests");
+  expect(row?.slice(1, 3)).toEqual(cells.split(" | ").reverse());
+});
+
+test("the README's table follows from the published pages", () => {
+  const derived = headline(readPage("bench/README.md"), readPage("bench/fault-comparison.md"));
+  expect(partOf(readPage("README.md"), "results").trim()).toBe(derived);
 });
 
 test("each point of the chart is at the labels of its load and its value", () => {
-  const [, p99 = "", cpu = ""] = curveChart(pageWithCurve()).split("<g ");
+  const [, memory = "", cpu = ""] = curveChart(pageWithCurve()).split("<g ");
   const lines = (panel: string) =>
     [...panel.matchAll(/points="(.*?)"/g)].map(([, all = ""]) => all.split(" "));
   const at = (panel: string, nodes: string, value: string) => {
@@ -127,9 +169,9 @@ test("each point of the chart is at the labels of its load and its value", () =>
     const [, y] = new RegExp(` (\\d+)H.*\\n.*"end">${value}<`).exec(panel) ?? [];
     return `${x},${y}`;
   };
-  expect(lines(p99).map((points) => points.slice(1))).toEqual([
-    [at(p99, "2,000", "20"), at(p99, "5,000", "50")],
-    [at(p99, "2,000", "50"), at(p99, "5,000", "200")],
+  expect(lines(memory)[1]?.slice(1)).toEqual([
+    at(memory, "2,000", "50"),
+    at(memory, "5,000", "200"),
   ]);
   expect(lines(cpu)[1]?.[2]).toBe(at(cpu, "5,000", "1,500"));
 });
@@ -175,6 +217,10 @@ test.each([
   ["bench/README.md", "curve"],
   ["bench/README.md", "workloads"],
   ["bench/README.md", "scenarios"],
+  ["bench/README.md", "large"],
+  ["bench/fault-comparison.md", "init-all"],
+  ["bench/fault-comparison.md", "init-healthy"],
+  ["bench/method.md", "faults"],
 ])("%s has a place for the %s", (path, part) => {
   const page = readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
   expect(replacePart(page, part, () => "new")).toContain(
@@ -210,6 +256,7 @@ test.each([
   ["curve --update-docs --against etcdx", "--update-docs excludes --against"],
   ["pairs --update-docs", "it has no --update-docs"],
   ["curve --list --loads 400,0.5", "--loads must be positive whole numbers"],
+  ["day --init --subject=a --against=b", "--init is only for"],
   ["pairs --redirect", "are only for faults"],
   ["faults --against a,b", "faults have one reference"],
   ["--list --duration 15", "--duration must be a positive multiple of 10"],

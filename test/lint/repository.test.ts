@@ -3,6 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import { banRules, importRules } from "./import-rules.ts";
+import { checkBlocks } from "./rules-blocks.ts";
 import {
   checkBans,
   checkBenchImports,
@@ -57,6 +58,8 @@ describe("the repository", () => {
   test("has no leftover markers", () => expectNone(checkMarkers([...files, ...documents])));
   test("says why it leaves tests out", () => expectNone(checkLeftOut(files)));
   test("has documents whose links lead somewhere", () => expectNone(checkLinks(documents)));
+  test("has no generated block that is empty, or has figures without a version", () =>
+    expectNone(checkBlocks(documents)));
   test("has a manual whose pages are two links from its first one", () => {
     const manual = documents.filter(({ path }) => path.startsWith("docs/"));
     expectNone(checkReach(manual, "docs/README.md", 2));

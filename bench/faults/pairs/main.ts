@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// `npm run bench -- pairs`. See bench/fault-comparison.md.
+// `npm run bench -- pairs`. See bench/method.md.
 
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";

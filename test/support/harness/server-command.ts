@@ -10,6 +10,8 @@ export interface ServerCommand {
   readonly name: string;
   readonly words: readonly string[];
   readonly isShipped?: boolean;
+  /** The shipped settings then omit the client threads that `shippedFlags` adds for tests. */
+  readonly hasDefaultThreads?: boolean;
 }
 
 const root = join(import.meta.dirname, "../../..");

@@ -253,7 +253,9 @@ function listenFlags(dataDir: string, ports: Ports): string[] {
 /** The configuration under test, where the test has not chosen one; see `alternate-threads.ts`. */
 function configurationFlags(command: ServerCommand, dataDir: string, given: readonly string[]) {
   const isGiven = (flag: string) => given.some((word) => word.startsWith(`${flag.split("=")[0]}=`));
-  if (command.isShipped === true) return shippedFlags(dataDir).filter((flag) => !isGiven(flag));
+  const isOmitted = (flag: string) =>
+    isGiven(flag) || (command.hasDefaultThreads === true && flag.startsWith("--client-threads="));
+  if (command.isShipped === true) return shippedFlags(dataDir).filter((flag) => !isOmitted(flag));
   const threads = process.env["TEST_CLIENT_THREADS"];
   const isChosen = given.some((word) => /client.threads/i.test(word));
   const isFree = command.name === "etcdx" && threads !== undefined && !isChosen;

@@ -17,7 +17,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// The load of each client; bench/fault-comparison.md describes it.
+// The load of each client; bench/method.md describes it.
 const (
 	requestInterval = 200 * time.Millisecond
 	leasesPerClient = 5

@@ -17,7 +17,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// The load of a Kubernetes control plane; bench/README.md describes it.
+// The load of a Kubernetes control plane; bench/method.md describes it.
 const (
 	podsPerNode = 10
 	// Requests per second and 1,000 nodes.
