@@ -105,15 +105,15 @@ test("each restore and export for etcd 3.5 can be upgraded to 3.6 and 3.7", {
   }
 });
 
-test("the changelog's command repairs etcd 3.5 with the storage version 3.7", async () => {
+test("the upgrade step's command repairs etcd 3.5 with the storage version 3.7", async () => {
   const { cluster } = await ObservedCluster.create([ETCD_35]);
   await cluster.kill(0, "SIGTERM");
   const { dataDir } = cluster.member(0);
   await util("migrate", `--data-dir=${dataDir}`, "--target-version=3.7");
   await upgrade(dataDir, [ETCD_35]);
   await expect(upgrade(dataDir, [ETCD_36])).rejects.toThrow(/3\.7\.0.* is not supported/);
-  const changelog = readFileSync(join(import.meta.dirname, "../../../CHANGELOG.md"), "utf8");
-  const [, command = ""] = /^ *etcdx util (migrate .*?)( &&)?$/m.exec(changelog) ?? [];
+  const steps = readFileSync(join(import.meta.dirname, "../../../docs/upgrading.md"), "utf8");
+  const [, command = ""] = /^ *etcdx util (migrate .*?)( &&)?$/m.exec(steps) ?? [];
   await util(...command.replace("/var/lib/etcd", dataDir).split(" "));
   await upgrade(dataDir);
 });
