@@ -11,8 +11,9 @@ import { runProgram, unknownCommandText } from "./cli/program.ts";
 import { processTerminal } from "./cli/terminal/terminal.ts";
 
 /**
- * Of a host's several addresses, Node gives up all but the last after 250 or 500 ms. A slow network
- * needs longer for an IPv4 address before an IPv6 one that leads nowhere.
+ * The time for connecting to each address of a host. By default, Node abandons all but the last
+ * after 250 or 500 ms. On a slow network, that is too short for an IPv4 address that is followed by
+ * an unreachable IPv6 one.
  */
 const ADDRESS_MS_MAX = 1000;
 
@@ -106,8 +107,8 @@ async function unknownTopic(word: string): Promise<number> {
 }
 
 /**
- * A shell asks what may stand for the last word: the topic's program knows, or the topic itself is
- * open.
+ * Prints a shell's completions for the last word: the names of the topics while the topic is being
+ * typed, and otherwise those of the topic's program.
  */
 async function completeWords(verb: string, words: readonly string[]): Promise<number> {
   const [topic = "", ...rest] = words;

@@ -51,7 +51,7 @@ export function shownGlobalFlags(program: Program): Flags {
   return Object.fromEntries(usual);
 }
 
-/** Global flags that one needs first; `options` lists the others. */
+/** The most common global flags. Only the command `options` lists the others. */
 const USUAL: ReadonlySet<string> = new Set([
   "endpoints",
   "user",

@@ -155,7 +155,10 @@ const UNSERVED: ReadonlySet<number> = new Set([
   GrpcCode.unknown,
 ]);
 
-/** etcdx has its dates in its metrics. Other ports are asked, which their member may log. */
+/**
+ * etcdx reports the dates of its certificates in its metrics. For other members, this connects to
+ * the port, which the member may log.
+ */
 async function readCertificates(
   { members }: ClusterState,
   { endpoints, tls }: ClientOptions,

@@ -125,7 +125,8 @@ export class Feed {
   async #firstRevision(): Promise<number> {
     const { source, log, state } = this.#options;
     const head = await this.#read();
-    // Before the backlog, whose writes may be from after the change.
+    // Authentication is checked before the backlog is read, since its writes may follow a change of
+    // users or roles.
     await this.#checkAuth();
     const oldest = await oldestRevision(source.client, 1, head);
     const reason =

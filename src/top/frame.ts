@@ -58,7 +58,10 @@ const KEYS: readonly Hint[] = [
   ["q", "quit"],
 ];
 
-/** The screens and common keys; a narrow one has less space between them, or the most needed. */
+/**
+ * The footer with the screens and the common keys. On a narrow terminal it has smaller gaps, or
+ * only the most important keys.
+ */
 export function footerRow(screens: readonly string[], chosen: number, columns: number): Row {
   const names = screens.map((name, at): Hint => [String(at + 1), name]);
   const footerOf = (gap: string, keys: readonly Hint[]): Row => [
@@ -83,7 +86,7 @@ export function hintSpans(hints: readonly Hint[], gap: string): Row {
     { text: at === 0 ? " " : gap },
     { text: `${key} ${effect}`, dimColor: true, onClick: () => keyNamed(key) },
   ]);
-  // A click behind the last one presses nothing.
+  // The empty span keeps a click to the right of the last hint from pressing that key.
   return [...spans, { text: "" }];
 }
 

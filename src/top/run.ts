@@ -18,7 +18,7 @@ import { type Banner, Top } from "./top.ts";
 export type { Banner };
 
 const COLUMNS = 80;
-/** `top` compares the members unasked, so it must cost them little. */
+/** `top` compares the members' hashes automatically, so that must cost them little. */
 const HASH_LIMITS = { bytesMax: 256 * 1024 * 1024, waitMs: 10_000 };
 
 export interface TopSettings {
@@ -27,7 +27,10 @@ export interface TopSettings {
   readonly isInteractive: boolean;
   /** Prints the state once as JSON or YAML, instead of text. */
   readonly dataText?: ((data: object) => string) | undefined;
-  /** Whether a state that is printed once has the words of the live view; scripts know older ones. */
+  /**
+   * Whether a state that is printed once has the wording of the live view. Otherwise it has the
+   * older wording, which scripts parse.
+   */
   readonly isSeen?: boolean;
   /** The name of the context that the connection comes from. */
   readonly context?: string | undefined;

@@ -34,7 +34,9 @@ export interface TopOptions {
   readonly now?: () => number;
   /** Whether keys may change the cluster, after confirmation. */
   readonly allowsChanges?: boolean;
-  /** A client of only one member; undefined while it does not answer. */
+  /**
+   * A client that is connected only to this member; undefined while the member does not respond.
+   */
   readonly clientOf?: (id: bigint) => Client | undefined;
   /** The name of the context, for the title and for each question. */
   readonly context?: string | undefined;

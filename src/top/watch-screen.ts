@@ -83,7 +83,7 @@ export class WatchScreen implements Screen {
     else if (key === "<escape>") this.#watch(new Uint8Array());
     else if (OPEN.includes(key)) this.#isOpen = this.#changes.length > 0;
     else if (!this.#isOpen) this.#cursor.press(key, this.#changes.length);
-    // An open change stays while others come.
+    // While a change is open, new changes do not move the cursor.
     this.#isFollowing = !this.#isOpen && this.#cursor.at >= this.#changes.length - 1;
   }
 

@@ -83,7 +83,7 @@ function valuesOf({ choices = [] }: Flag): Completion {
 
 interface AwaitedFlag {
   readonly flag: Flag;
-  /** The words before it, without a flag whose value is being typed. */
+  /** The words before the last one, without a flag whose value is being typed. */
   readonly rest: readonly string[];
 }
 

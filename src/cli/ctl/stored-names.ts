@@ -37,7 +37,10 @@ const LOOKUPS: ReadonlyMap<string, Lookup> = new Map([
   ],
 ]);
 
-/** Nobody is asked for a password, and nothing is printed between the words of a command line. */
+/**
+ * A terminal without input and output, since a completion must not prompt for a password or print
+ * into the command line.
+ */
 const NOBODY: Terminal = {
   out: () => {},
   error: () => {},
@@ -104,8 +107,8 @@ async function keyNames(
     }
     isMore = more;
   }
-  // A shell inserts what all offered names begin with. Of the names that were left out, one that
-  // differs as early as possible keeps it from inserting too much.
+  // A shell inserts the common prefix of all offered names. So that it does not insert too much,
+  // the offer includes the omitted name that differs earliest from the others.
   const [first = EMPTY_BYTES, last = EMPTY_BYTES] = [names[0], names.at(-1)];
   for (
     let at = Buffer.byteLength(typed);

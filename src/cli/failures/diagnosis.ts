@@ -49,7 +49,8 @@ async function loginAdvice(
 ): Promise<string | undefined> {
   const answers = endpoints.map((endpoint) => knowsNoLeader(endpoint, { tls, timeoutMs: waitMs }));
   if ((await Promise.all(answers)).includes(true)) return adviceFor(NO_LEADER);
-  // A simple token names the entry that made it: a member waits until it has that.
+  // A simple token contains the index of its login's entry, and a member waits until it has applied
+  // that index.
   return login !== undefined && "token" in login
     ? "the cluster does not know this token, perhaps since it was restored: log in again"
     : undefined;

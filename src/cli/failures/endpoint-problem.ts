@@ -39,7 +39,7 @@ export async function endpointProblem(
     return { advice: REJECTED, isFinal: true };
   if (FINAL.test(details)) return { advice: failureAdvice(error), isFinal: true };
   const found = CLOSED.test(details) ? await portAdvice(options, error, waitMs) : undefined;
-  // The server behind a proxy may have started between the error and the look at its port.
+  // The server behind a proxy may have started between the error and the probe of its port.
   const isFinal = found !== undefined && (await firstError(options, waitMs)) !== undefined;
   return { advice: isFinal ? found : failureAdvice(error), isFinal };
 }

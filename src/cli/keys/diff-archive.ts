@@ -49,7 +49,10 @@ function backupSide({ catalog, identities }: ArchiveSource, unixMs: number): Ope
   return (work) => withLocalSnapshot(path, identities, (local) => withSnapshot(local, 0, work));
 }
 
-/** The exact state at a time. `--at` accepts any time after a backup, so else it is the last state before. */
+/**
+ * The state at a time. If the archive lacks that exact state, it is the last earlier one, since
+ * `--at` accepts any time after a backup.
+ */
 function sideByTime(call: Call, source: ArchiveSource, unixMs: number): OpenKeys {
   const { catalog, target } = source;
   const warn = (problem: string, instead: string): void =>

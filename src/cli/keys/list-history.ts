@@ -60,7 +60,7 @@ export async function listHistory(call: Call): Promise<number> {
     records.flush();
     terminal.error(`Warning: ${text}\n`);
   };
-  // Programs that read the text of a key's history in a cluster know it without times.
+  // Scripts parse the text output of one key's history, which had no times in earlier releases.
   const showsTimes = isPrefix || !records.isText || isInteractive(call);
   const listing = { ...query, call, session, showsTimes, write, warn };
   try {

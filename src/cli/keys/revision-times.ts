@@ -15,8 +15,8 @@ const ASKED_MAX = 1000;
 type Member = Pick<Client, "call">;
 
 /**
- * When revisions came. Each member remembers that since its start, and Go etcd not at all, so all
- * are asked.
+ * The times at which revisions were written. An etcdx member knows only those since its start, and
+ * etcd knows none, so each request goes to all members.
  */
 export class RevisionTimes {
   #members: readonly Member[];
@@ -76,7 +76,8 @@ export class RevisionTimes {
   /** Like `revisionAt`. If every member that responds was behind then, the time lies between the two. */
   async revisionsAt(unixMs: number, advice: string): Promise<{ revision: number; latest: number }> {
     const { answers, problem } = await this.#ask({ timesMs: [unixMs] });
-    // A member that was behind has received it later than the others.
+    // A member that was behind applied each revision later than the others, so the highest revision
+    // counts.
     const revision = Math.max(0, ...answers.flatMap(({ revisions }) => revisions));
     const bounds = answers.map(
       ({ latestRevisions, revisions }) => latestRevisions[0] ?? revisions[0] ?? 0,
@@ -94,7 +95,7 @@ export class RevisionTimes {
     throw problem;
   }
 
-  /** Asks all members, from now on without those that do not answer. */
+  /** Sends the request to all members. A member that does not respond gets no later requests. */
   async #ask(request: Init<TimesRequest>): Promise<Answers> {
     const answers: TimesResponse[] = [];
     let problem: RpcError | undefined;
@@ -117,7 +118,10 @@ export class RevisionTimes {
 
 interface Answers {
   readonly answers: readonly TimesResponse[];
-  /** Why one did not answer, rather another reason than that it cannot. */
+  /**
+   * The error of a member that did not respond. Any other error takes precedence over that of a
+   * member which lacks the method.
+   */
   readonly problem: RpcError | undefined;
 }
 

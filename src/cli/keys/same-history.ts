@@ -28,7 +28,7 @@ export type Relation =
       readonly kind: "same" | "compatible";
       /** The latest archived put that was found in the cluster; 0 for none, and infinite if it is the archive's last. */
       readonly sharedRevision: number;
-      /** Whether the archive has keys, of which not one has lasted in the cluster. */
+      /** Whether the archive has keys, and the cluster still has none of them. */
       readonly isDisjoint: boolean;
     };
 

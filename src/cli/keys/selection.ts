@@ -56,7 +56,8 @@ export class Selection {
 
   /** For each value that has applied to no key so far, and so may be mistyped. */
   warnings({ isOnlyReading = false } = {}): string[] {
-    // A list shows by itself what an exclusion has missed.
+    // A command that only reads needs no warning for an unused `--exclude`: its output shows the
+    // keys that were not excluded.
     return this.#all
       .filter(({ isUsed, flag }) => !isUsed && !(isOnlyReading && flag === "exclude"))
       .map(({ flag, text }) => {

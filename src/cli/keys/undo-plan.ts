@@ -31,7 +31,9 @@ export interface Step {
   readonly modRevision: number;
   /** Whether the key stays deleted, although `--deleted` would bring it back. */
   readonly staysDeleted: boolean;
-  /** If not, `staysDeleted` takes the lease for alive. */
+  /**
+   * Whether the key's lease was looked up. If not, `staysDeleted` assumes that the lease is alive.
+   */
   readonly isLeaseKnown: boolean;
   /** The revision at which the mistake changed the key; 0 if it did not, or if the key is gone. */
   readonly mistakeRevision: number;

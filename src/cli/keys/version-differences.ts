@@ -5,7 +5,10 @@ import type { Call } from "../command.ts";
 import { differenceText } from "../values/difference-text.ts";
 import type { KeyVersion } from "./versions.ts";
 
-/** Of the last keys and values that are kept for a comparison; beyond it, the oldest are dropped. */
+/**
+ * The memory for each key's last value, with which the next is compared. Beyond it, the oldest are
+ * dropped.
+ */
 const KEPT_BYTES_MAX = 32 << 20;
 
 /** Reads the value that a key had before a version; undefined if that is not known. */

@@ -13,7 +13,7 @@ export interface KeyVersion {
   readonly version: number;
   /** When it came, in milliseconds since 1970; 0 if that is not known. */
   readonly timeMs: number;
-  /** Whether it may be much older than its time. */
+  /** Whether the version may have been written long before its recorded time. */
   readonly isLate: boolean;
   readonly value: Uint8Array | undefined;
 }

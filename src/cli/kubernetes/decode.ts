@@ -84,7 +84,8 @@ const TYPE_META: readonly FieldRow[] = [
 ];
 
 function message(reader: WireReader, rows: readonly FieldRow[]): Members {
-  // The names of fields are ours, and an ordinary object is faster.
+  // Field names come from our own tables and cannot be `__proto__`, so a plain object is safe, and
+  // faster.
   const members: Members = {};
   while (reader.position < reader.end) {
     const tag = reader.tag();

@@ -31,7 +31,7 @@ export interface Terminal {
   inIsTerminal(): boolean;
 }
 
-/** The width of a terminal that tells none. */
+/** The width that is assumed if a terminal reports none. */
 export const COLUMNS_DEFAULT = 80;
 const READ_BYTES = 64 * 1024;
 

@@ -13,14 +13,14 @@ const SPINNER_MS = 500;
 const DIAGNOSIS_MS = 500;
 /** Time limit for each request that looks for a reason to give up. Nothing waits for it. */
 const PROBE_MS = 10_000;
-/** Without a clear answer the time doubles, at most this often. */
+/** If a diagnosis is inconclusive, it is repeated with twice the time limit, at most this often. */
 const ROUNDS_MAX = 4;
 
 type GiveUp = (error: HopelessError) => void;
 
 /**
- * Shows a person that a command waits for its server, and why. It counts calls, since several may
- * wait at once. They end early only if no endpoint can work with these settings.
+ * Shows on a terminal that a command waits for its server, and why. It counts calls, since several
+ * may wait concurrently. It cancels them only if no endpoint can work with these settings.
  */
 export class Waiting {
   readonly #terminal: Terminal;

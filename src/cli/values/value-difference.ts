@@ -55,7 +55,7 @@ export function valueDifference({ key, before, after }: ValueChange, view: View)
   });
 }
 
-/** A mask for two values in a row, which tells that a hidden part has changed, but not how. */
+/** A mask for two consecutive values. It shows that a hidden part has changed, but not how. */
 function changeMask(): Mask {
   const earlier = new Map<string, unknown>();
   return (field, content) => {

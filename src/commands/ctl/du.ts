@@ -57,7 +57,8 @@ function run(call: Call): Promise<number> {
       );
     };
     const sizes = new FolderSizes(prefix, depth, tell);
-    // A folder whose keys were all deleted has nothing but history. The next one is the last.
+    // A folder whose keys were all deleted has only history. The list is reversed, so that the next
+    // folder in key order is at its end.
     const unseen = [...(history?.keys() ?? [])]
       .sort()
       .reverse()

@@ -71,7 +71,7 @@ async function run(call: Call): Promise<number> {
   // The source's diagnosis would name the wrong endpoints.
   const waiting = onWait && { onWait: new Waiting(call.terminal, there).begin };
   const reason = await mirror(call, session, { ...there, ...waiting });
-  // Without a reason etcdctl prints the nothing that it got.
+  // Without a reason, etcdctl prints Go's nil error.
   throw new CommandFailure(ExitCode.error, reason ?? "<nil>");
 }
 
@@ -111,7 +111,7 @@ function mirror(call: Call, session: Session, there: ClientOptions): Promise<str
   );
 }
 
-/** Says from time to time how many keys there were. */
+/** Runs the mirror, and periodically prints the number of keys that it has copied. */
 async function reporting(mirror: Mirror, terminal: Terminal): Promise<string | undefined> {
   const timer = setInterval(() => terminal.out(`${mirror.count}\n`), REPORT_MS);
   try {

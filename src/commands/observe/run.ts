@@ -236,7 +236,8 @@ async function leave(call: Call): Promise<undefined> {
       call,
       `To add a new observer here, move ${memberDirectory(dataDir)} aside once this one has stopped. It can have writes that the backups lack.`,
     );
-    // With a WAL it is never added again, and its disk may be full.
+    // An observer that has a WAL is never added again, so it needs no record of having left, and
+    // its disk may be full.
     if (!existsSync(dataPaths(dataDir, undefined).wal))
       writeSetup(dataDir, { ...setup, hasLeft: true });
   });

@@ -46,7 +46,7 @@ export interface ApplierOptions {
 export interface InProgress {
   readonly kind: "inProgress";
   step(): Progress;
-  /** Stops for good; the store must be replaced and reloaded. */
+  /** Abandons the request. The store must then be replaced and reloaded. */
   discard(): void;
 }
 

@@ -16,7 +16,10 @@ export class Attempts<P extends Proposal> {
   readonly #queue: ProposalQueue<P>;
   /** The term of the open attempts; 0 if none is open. */
   #term = 0;
-  /** Whether they went to another member, and not into this one's own log. */
+  /**
+   * Whether the open attempts were forwarded to another member, and not appended to this member's
+   * Raft log.
+   */
   wereForwarded = false;
 
   constructor(queue: ProposalQueue<P>) {

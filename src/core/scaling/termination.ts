@@ -59,7 +59,8 @@ function findingOf(view: TerminationView): TerminationState {
   const staying = peers.filter(
     (ordinal) => waitsForOwn(ordinal) || notTerminating.includes(ordinal),
   );
-  // The only voter has nobody to wait for. Two voters wait for the third, which is joining.
+  // A single voter has no other member to wait for. Two voters wait for the third, which is
+  // joining.
   if (staying.length >= quorum || voters === 1) return "replaceable";
   // Pods that outlive their StatefulSet were orphaned on purpose, and still need their quorum.
   const isOrphaned = peers.some((ordinal) => notTerminating.includes(ordinal));

@@ -15,11 +15,14 @@ import { listSegments } from "./segments.ts";
 import { removeSyncedEnd, SyncedEnd } from "./synced-end.ts";
 
 /**
- * Zeros ahead of the records cost as many bytes as these, and save each sync a commit of the file
- * system's journal, which has about this size on ext4. Larger batches get no zeros.
+ * Batches above this size get no zeros ahead of them. Zeros double the bytes that a batch writes,
+ * and save its sync a commit of the file system's journal, which has about this size on ext4.
  */
 const LARGE_BATCH_BYTES = 16 * 1024;
-/** Batches are averaged, since the zeros behind one small batch would go to the next large ones. */
+/**
+ * The size of batches is averaged over this many. Otherwise one small batch would write zeros that
+ * the following large batches overwrite.
+ */
 const BATCHES_AVERAGED = 16;
 const FRAME_ALIGNMENT = 8;
 /** Zeros written at once ahead of the records, in a segment that was not prepared. */
@@ -182,9 +185,9 @@ export class Wal {
   }
 
   /**
-   * Appends and, if `isDurable`, syncs in a thread of its own; not while another `commit` or `sync` is
-   * in flight. Done on the spot, if that took no longer than `patienceMs`; else the result is a
-   * promise.
+   * Appends and, if `isDurable`, syncs in a separate thread. It must not be called while another
+   * `commit` or `sync` is in flight. It returns the result directly if the work took at most
+   * `patienceMs`, and otherwise a promise.
    */
   commit(
     hardState: HardState | undefined,

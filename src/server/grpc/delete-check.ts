@@ -27,7 +27,10 @@ const LEASED_EXTRA = 0.5;
 const ROWS_PER_STEP = 1000;
 /** A delete that needs more than this share of the limit waits until the previous one is on disk. */
 const WAITING_SHARE = 1 / 4;
-/** Then it is proposed all the same: the disk may have stalled. */
+/**
+ * How long a large delete waits for the previous one. It is then proposed anyway, since the disk
+ * may have stalled.
+ */
 const WAIT_MS_MAX = 5000;
 
 /** Resolves once the condition holds, or after the timeout. */

@@ -211,7 +211,7 @@ export function wantsLeader({ metadata }: CallIdentity): boolean {
   return metadata.get("hasleader") === "true";
 }
 
-/** A learner tells about itself, and serves possibly outdated data. */
+/** Whether a learner serves this call: its status, etcdx's extensions, and serializable reads. */
 function isForLearners(path: string, message: Uint8Array): boolean {
   if (path === MaintenanceService.status.path || path.startsWith("/etcdx.")) return true;
   return path === KVService.range.path && RangeRequest.decode(message).serializable;

@@ -94,7 +94,8 @@ export class ClusterScreen implements Screen {
   get #advice(): DoctorFinding | undefined {
     const chosen = this.#state.members[this.#cursor.at];
     if (chosen === undefined) return undefined;
-    // The list of members also tells what is wrong with another one.
+    // If the chosen member has no problem, the list of members shows the first problem of the
+    // cluster.
     return (
       adviceFor(chosen, this.#state) ?? (this.#isOpen ? undefined : problemsOf(this.#state)[0])
     );
@@ -217,7 +218,7 @@ export class ClusterScreen implements Screen {
     });
   }
 
-  /** Says below a pair of charts how far they go back. */
+  /** The row below a pair of charts, which shows the period that they cover. */
   #timeAxis(half: number): Row {
     const times = this.#state.history.values("atMs").slice(2 - half);
     const start = `${spanText((times.at(-1) ?? 0) - (times[0] ?? 0))} ago`;

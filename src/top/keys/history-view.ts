@@ -20,7 +20,7 @@ import { differenceRows } from "./value-text.ts";
 import { FOLDED, type Omittable, omittableOf, viewAfter, viewHints } from "./view-keys.ts";
 
 const LIST_WIDTH = 34;
-/** What the time of a version needs more. */
+/** The additional columns for the time of a version. */
 const TIME_WIDTH = 13;
 const REVISION_WIDTH = 11;
 /** The keys that scroll a difference by half its height, with their directions. */

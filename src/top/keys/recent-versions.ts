@@ -6,7 +6,7 @@ import { type KeyVersion, versionsAfter, withTimes } from "../../cli/keys/versio
 import { type Client, WATCH_BACKLOG_MAX } from "../../client/index.ts";
 import { CALL_MS, type KeyRange } from "../access.ts";
 
-/** Further versions are the oldest ones, and left out. */
+/** The number of versions that are shown. Older ones are omitted. */
 const VERSIONS_MAX = 1000;
 /** A folder's changes are looked for among so many revisions, then among ten times as many. */
 const REVISIONS_AT_FIRST = 1000;

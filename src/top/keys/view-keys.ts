@@ -17,7 +17,7 @@ export function viewAfter(view: View, key: Key): View | undefined {
   return key === "m" ? { ...view, showsManagedFields: !view.showsManagedFields } : undefined;
 }
 
-/** What a value has that a view can leave out. */
+/** The parts of a value that a view can hide. */
 export interface Omittable {
   readonly isSecret: boolean;
   readonly isManaged: boolean;

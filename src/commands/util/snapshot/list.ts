@@ -74,7 +74,7 @@ async function run(call: Call): Promise<number> {
   return ExitCode.success;
 }
 
-/** `doctor` reports this for a member, but `etcdx backup` is none. */
+/** What the files of `etcdx backup` cover. For a member's files, `doctor` reports that. */
 function coverageLines({ timeline, end, gaps, highestRevision, isRecorded }: Coverage): string[] {
   if (!isRecorded) return [];
   const lacking = gaps.map(({ firstRevision, lastRevision }) => `${firstRevision}-${lastRevision}`);

@@ -222,7 +222,7 @@ function durationWarnings(values: FlagValues, point: Target): string[] {
     );
 }
 
-/** What there is now, and how it is started. */
+/** Describes the restored data directory, and how to start its member. */
 function resultOf(
   { dataDir, walDir, name }: RestoreRequest,
   revision: number,
