@@ -71,14 +71,14 @@ interface Cell {
 }
 
 /** Draws the screen of a terminal as an SVG that follows the reader's dark or light theme. */
-export function pictureOf({ buffer, cols, rows }: Terminal): string {
+export function pictureOf({ buffer, cols, rows }: Terminal, title = "etcdx top"): string {
   const [width, height] = [cols * WIDTH + 2 * MARGIN, rows * HEIGHT + 2 * MARGIN];
   const { active } = buffer;
   const drawn = Array.from({ length: rows }, (_, at) =>
     rowOf(cellsOf(active.getLine(active.viewportY + at), cols), at * HEIGHT),
   );
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="${-MARGIN} ${-MARGIN} ${width} ${height}" xml:space="preserve">
-<title>etcdx top</title>
+<title>${title}</title>
 <style>
 text { font: ${FONT_SIZE}px ui-monospace, Menlo, Consolas, "DejaVu Sans Mono", monospace; white-space: pre }
 rect, path { shape-rendering: crispEdges }
