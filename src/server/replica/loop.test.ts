@@ -88,3 +88,35 @@ test("proposals of an earlier term do not make a member busy, before or after th
   });
   expect(busyAfter).toEqual([true, false, true, true, false]);
 });
+
+test("a leader's heartbeat is late after a pause, but not because its timer drifts", () => {
+  const status = { id: 1n, leader: 1n, term: 2 };
+  const time = { nowMs: 0, onTimer: () => {}, ticks: 0 };
+  const dependencies = {
+    replica: {
+      status,
+      confState: { voters: [1n, 2n, 3n] },
+      advance: () => [],
+      tick: () => time.ticks++,
+    },
+    clock: { monotonicMs: () => time.nowMs },
+    timers: {
+      soon: () => {},
+      every: (_ms: number, run: () => void) => Object.assign(time, { onTimer: run }),
+    },
+    logger: { log: () => {} },
+  };
+  const loop = new ReplicaLoop(
+    dependencies as unknown as LoopDependencies,
+    { tickMs: 100 } as LoopOptions,
+  );
+  loop.start({ diskWaits: () => undefined } as unknown as LoopCallbacks);
+  const fire = (afterMs: number): void => {
+    time.nowMs += afterMs;
+    time.onTimer();
+  };
+  for (let count = 0; count < 1000; count++) fire(100.75);
+  expect([loop.lateHeartbeats, time.ticks]).toEqual([0, 1007]);
+  fire(201);
+  expect(loop.lateHeartbeats).toBe(1);
+});
