@@ -6,13 +6,14 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
   FLAG_ACK,
+  FRAME_DATA,
   FRAME_HEADER_BYTES,
   FRAME_PING,
   FRAME_WINDOW_UPDATE,
   PING_BYTES,
 } from "../../http2/frames.ts";
-import { DELAY_MS_MAX, FlushQueue } from "./flush-queue.ts";
-import { BURST_BYTES, Output, OutputPool } from "./output.ts";
+import { DELAY_MS_MAX, FlushQueue, LONG_DELAY_MS_MAX } from "./flush-queue.ts";
+import { BANDWIDTH_BYTES, BANDWIDTH_PING, BURST_BYTES, Output, OutputPool } from "./output.ts";
 
 /** An output whose socket passes each write's completion to `written`. */
 function outputTo(written: (done: () => void) => void) {
@@ -98,4 +99,43 @@ test("a ping that may not wait is acknowledged at once, after the earlier one", 
   await ping(1, true);
   await ping(2, false);
   expect(writes).toEqual([["ack 1", "ack 2"]]);
+});
+
+/** A connection whose client is grpc-go. `respond` returns whether that write has an acknowledgement. */
+function estimating() {
+  const { output, writes } = recorded();
+  const respond = async (bytes: number): Promise<boolean> => {
+    output.frame(FRAME_DATA, 0, 1, new Uint8Array(bytes));
+    await nextTurn();
+    return writes.splice(0).flat().includes("ack 2");
+  };
+  return { output, writes, respond, ping: () => output.acknowledgePing(BANDWIDTH_PING, true) };
+}
+
+test("the acknowledgement of grpc-go's estimate waits for much output, and the next one only for any", async () => {
+  const { respond, ping } = estimating();
+  ping();
+  vi.advanceTimersByTime(DELAY_MS_MAX);
+  expect(await respond(BANDWIDTH_BYTES / 4)).toBe(false);
+  expect(await respond(BANDWIDTH_BYTES / 4)).toBe(false);
+  expect(await respond(BANDWIDTH_BYTES / 2)).toBe(true);
+  ping();
+  expect(await respond(1)).toBe(true);
+});
+
+test("without much output, it is sent after the long delay", async () => {
+  const { writes, ping } = estimating();
+  ping();
+  vi.advanceTimersByTime(LONG_DELAY_MS_MAX);
+  await nextTurn();
+  expect(writes).toEqual([["ack 2"]]);
+});
+
+test("a keep-alive behind it is acknowledged within the short delay, and in order", async () => {
+  const { output, writes, ping } = estimating();
+  ping();
+  output.acknowledgePing(new Uint8Array(PING_BYTES), true);
+  vi.advanceTimersByTime(DELAY_MS_MAX);
+  await nextTurn();
+  expect(writes.flat()).toEqual(["ack 2", "ack 0"]);
 });
