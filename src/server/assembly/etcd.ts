@@ -4,6 +4,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { osRandom } from "../../platform/os-random.ts";
+import { withSharedIntervals } from "../../platform/shared-intervals.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
 import { trackWorkers } from "../../platform/thread-memory.ts";
@@ -15,7 +16,12 @@ import { Ports } from "./ports.ts";
 
 export function systemPlatform({ unsafeNoFsync }: ServerConfig): Platform {
   const disk = new NodeDisk({ neverSyncs: unsafeNoFsync });
-  return { disk, clock: systemClock, timers: systemTimers, random: osRandom };
+  return {
+    disk,
+    clock: systemClock,
+    timers: withSharedIntervals(systemTimers, systemClock),
+    random: osRandom,
+  };
 }
 
 /** A running member. */

@@ -12,6 +12,7 @@ function monitor(clusterVersion: string | undefined, target = "", versionMax?: s
     downgrade: { enabled: target !== "", targetVersion: target },
     servers: ["3.7.4", "3.7.4"] as (string | undefined)[],
     isLeader: true,
+    questions: 0,
   };
   const lines: string[] = [];
   const logger: Logger = {
@@ -21,7 +22,10 @@ function monitor(clusterVersion: string | undefined, target = "", versionMax?: s
   const job = new ClusterVersionMonitor({
     isLeader: () => world.isLeader,
     membership: world,
-    serverVersions: async () => world.servers,
+    serverVersions: async () => {
+      world.questions++;
+      return world.servers;
+    },
     setVersion: async (version) => {
       world.clusterVersion = version;
     },
@@ -92,4 +96,14 @@ test.each([
   const { world, job } = monitor(from, target, limit);
   await job.check();
   expect(world.clusterVersion).toBe(expected);
+});
+
+test.each([
+  { clusterVersion: "3.7.0", target: "", questions: 0 },
+  { clusterVersion: "3.6.0", target: "", questions: 1 },
+  { clusterVersion: "3.7.0", target: "3.6.0", questions: 1 },
+])("the members are asked only if the version can change: %j", async (given) => {
+  const { world, job } = monitor(given.clusterVersion, given.target);
+  await job.check();
+  expect(world.questions).toBe(given.questions);
 });

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { monitorEventLoopDelay } from "node:perf_hooks";
+import { createHistogram } from "node:perf_hooks";
 import type { Clock } from "../../base/contracts/clock.ts";
+import type { Timers } from "../../base/contracts/timers.ts";
+import { SHARED_INTERVAL_MS } from "../../platform/shared-intervals.ts";
 import type { MetricRegistry } from "./metrics.ts";
 
 /** The part of Node's delay histogram that is used, in nanoseconds. */
@@ -10,11 +12,8 @@ export interface DelayHistogram {
   reset(): void;
 }
 
-/**
- * Sampling interval of the loop: a stall half as long is noticed every other time. With 20 ms,
- * sampling caused most wake-ups of an idle process, and a quarter of its CPU time.
- */
-const RESOLUTION_MS = 50;
+/** Sampling needs no wake-up of its own. A stall of half this time is noticed every other time. */
+const RESOLUTION_MS = SHARED_INTERVAL_MS;
 /** A measurement window ends with the first scrape after this time. */
 const WINDOW_MS = 60_000;
 const QUANTILES: readonly string[] = ["0.5", "0.9", "0.99", "1"];
@@ -32,7 +31,7 @@ export class EventLoopDelay {
   #windowStartMs: number;
   #lastWindow: Delays | undefined;
 
-  constructor(clock: Clock, histogram?: DelayHistogram) {
+  constructor(clock: Clock, timers: Timers, histogram?: DelayHistogram) {
     this.#clock = clock;
     this.#windowStartMs = clock.monotonicMs();
     if (histogram !== undefined) {
@@ -40,10 +39,9 @@ export class EventLoopDelay {
       this.#disable = () => {};
       return;
     }
-    const monitor = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
-    monitor.enable();
-    this.#histogram = monitor;
-    this.#disable = () => monitor.disable();
+    const samples = createHistogram();
+    this.#histogram = samples;
+    this.#disable = timers.every(RESOLUTION_MS, () => samples.recordDelta());
   }
 
   collect(registry: MetricRegistry): void {
