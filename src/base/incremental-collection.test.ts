@@ -28,13 +28,20 @@ const PROGRAM = `
   kept.push(new Uint8Array(2 ** 25));
   await step("grown");
   await step("unchanged");
+  kept.push(new Uint8Array(2 ** 20));
+  await step("lean");
+  kept.push(Array.from({ length: 10 }, () => new Array(2 ** 20).fill(0.5)));
+  await step("grown");
+  kept.push(new Uint8Array(2 ** 20));
+  await step("large");
   clearInterval(alive);`;
 
-test("a thread that takes part collects once after each growth, without a warning", async () => {
+test("a thread that takes part collects once after each growth, which may be small for a small heap, without a warning", async () => {
   const result = await promisify(execFile)(process.execPath, [
     "--input-type=module",
     "-e",
     PROGRAM,
   ]);
-  expect(result).toEqual({ stdout: "embedded 0\nallowed 0\ngrown 1\nunchanged 1\n", stderr: "" });
+  const stdout = "embedded 0\nallowed 0\ngrown 1\nunchanged 1\nlean 2\ngrown 3\nlarge 3\n";
+  expect(result).toEqual({ stdout, stderr: "" });
 });

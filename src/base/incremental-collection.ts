@@ -10,23 +10,40 @@ import { withoutWarnings } from "./without-warnings.ts";
 
 /** A thread collects after both of these growths. The share keeps collections of a large heap rare. */
 const GROWTH = { bytes: 4 * 1024 * 1024, share: 0.1 };
+/**
+ * V8's memory reducer runs after 100 s without a full collection, and discards optimized code. So a heap
+ * that it could hardly shrink is collected after this smaller growth, which an idle thread does not reach.
+ */
+const LEAN = {
+  growthBytes: 512 * 1024,
+  bytesMax: 64 * 1024 * 1024,
+  freeBytesMax: 20 * 1024 * 1024,
+};
 
 let channel: BroadcastChannel | undefined;
 /** The least memory since the last collection; undefined during one. */
 let leastBytes: number | undefined = Number.POSITIVE_INFINITY;
 
 /** Without the young generation, which V8 collects often enough. */
-function oldBytes(): number {
+function oldHeapBytes(): number {
   return getHeapSpaceStatistics()
     .filter(({ space_name }) => !space_name.startsWith("new_"))
-    .reduce((sum, space) => sum + space.space_used_size, getHeapStatistics().external_memory);
+    .reduce((sum, space) => sum + space.space_used_size, 0);
+}
+
+const oldBytes = (): number => oldHeapBytes() + getHeapStatistics().external_memory;
+
+function isLean(): boolean {
+  const bytes = getHeapStatistics().total_heap_size;
+  return bytes <= LEAN.bytesMax && bytes - oldHeapBytes() <= LEAN.freeBytesMax;
 }
 
 async function collectIfGrown(): Promise<void> {
   if (leastBytes === undefined) return;
   const bytes = oldBytes();
   leastBytes = Math.min(leastBytes, bytes);
-  if (bytes - leastBytes < Math.max(GROWTH.bytes, GROWTH.share * leastBytes)) return;
+  const growth = isLean() ? LEAN.growthBytes : Math.max(GROWTH.bytes, GROWTH.share * leastBytes);
+  if (bytes - leastBytes < growth) return;
   leastBytes = undefined;
   await withoutWarnings(() => measureMemory());
   leastBytes = oldBytes();

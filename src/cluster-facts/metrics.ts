@@ -156,11 +156,14 @@ function resourcesIn(lines: readonly string[]) {
   const [longest, p99 = 0] = ["1", "0.99"].map((quantile) =>
     inMs(valueIn(lines, `etcdx_event_loop_delay_seconds{quantile="${quantile}"}`)),
   );
+  const advisedThreads = valueIn(lines, "etcdx_advised_client_threads");
+  const ratio = valueIn(lines, "etcdx_main_thread_busy_ratio") ?? 0;
   const auditFailing = valueIn(lines, "etcdx_audit_failing");
   return {
     disk: spaceOf("etcdx_disk"),
     anonymousMemory: spaceOf("etcdx_memory"),
     blockedMs: longest === undefined ? undefined : { longest, p99 },
+    busyThread: advisedThreads ? { ratio, advisedThreads } : undefined,
     isAuditFailing: auditFailing === undefined ? undefined : auditFailing === 1,
   };
 }

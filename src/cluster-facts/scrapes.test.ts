@@ -16,6 +16,7 @@ const scrapeOf = (server: string): string =>
 const NOT_RECORDED = [
   "snapshotReceivers",
   "gaps",
+  "busyThread",
   "clockAheadMs",
   "corruptFile",
   "observer",
@@ -49,6 +50,13 @@ test.each([
     quotaBytes: 2 ** 31,
     peers: [expect.stringMatching(/^[0-9a-f]+$/)],
   });
+});
+
+test("advised client threads are read with the load that is their reason", () => {
+  const scrape = (threads: number) =>
+    parseMetrics(`etcdx_advised_client_threads ${threads}\netcdx_main_thread_busy_ratio 0.75\n`);
+  expect(scrape(2).busyThread).toEqual({ ratio: 0.75, advisedThreads: 2 });
+  expect(scrape(0).busyThread).toBeUndefined();
 });
 
 test("the labels and units of etcdx's own metrics are read", () => {

@@ -64,8 +64,33 @@ test("a frozen young generation keeps its size, and another one grows", async ()
     console.log(bytes() / 2 ** 20);
   `);
   expect(await growth("memory.freezeNursery();")).toBeLessThanOrEqual(8);
-  expect(await growth("")).toBeGreaterThan(8);
+  expect(await growth("memory.freezeNursery(); memory.unfreezeNursery();")).toBeGreaterThan(8);
 });
+
+test("a function is optimized after a thousand calls, which V8 would not do by itself", async () => {
+  const isOptimized = (setup: string) =>
+    run(
+      `${setup}
+      const next = (call) => (call.id * 31 + call.step) % 1009;
+      for (let id = 0; id < 2000; id++) Reflect.apply(next, undefined, [{ id, step: 1 }]);
+      console.log(new Function("f", "return %ActiveTierIsTurbofan(f)")(next));`,
+      ["--allow-natives-syntax", "--no-concurrent-recompilation", "--no-use-osr"],
+    );
+  expect(await isOptimized("memory.optimizeEarly();")).toBe(true);
+  expect(await isOptimized("")).toBe(false);
+});
+
+test.each([[[]], [["--expose-gc"]]])(
+  "a collection leaves V8's flags %j as they are",
+  async (flags) => {
+    const program = `import { cachedDataVersionTag } from "node:v8";
+    import { runInNewContext } from "node:vm";
+    const state = () => cachedDataVersionTag() + runInNewContext("typeof gc");
+    const before = state();
+    console.log(JSON.stringify([memory.collectGarbage(), state() === before]));`;
+    expect(await run(program, flags)).toEqual([true, true]);
+  },
+);
 
 test.runIf(process.platform === "linux")(
   "the WAL's thread frees the memory of large batches",

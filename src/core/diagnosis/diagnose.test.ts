@@ -82,6 +82,18 @@ const CASES: readonly [expected: string, facts: Facts][] = [
     factsWith([{}, { metrics: { blockedMs: { longest: 900, p99: 700 } } }]),
   ],
   [
+    "warning n2 would be faster with client threads",
+    factsWith([
+      {},
+      {
+        metrics: {
+          blockedMs: { longest: 9, p99: 7 },
+          busyThread: { ratio: 0.95, advisedThreads: 2 },
+        },
+      },
+    ]),
+  ],
+  [
     "warning n2 fails to write or upload its archive",
     factsWith([{}, { metrics: { isArchiveFailing: true } }]),
   ],

@@ -34,7 +34,7 @@ const CHECKS: Readonly<Record<string, readonly Rule[]>> = {
   hashes: [storage.divergence, storage.hashes],
   disks: [speed.disks],
   links: [speed.links],
-  cpu: [speed.blockedThread],
+  cpu: [speed.blockedThread, speed.busyThread],
   memory: [upkeep.memory],
   audit: [upkeep.auditLog],
   elections: [availability.elections],

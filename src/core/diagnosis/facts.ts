@@ -86,6 +86,8 @@ const metrics = object({
   anonymousMemory: optional(object({ usedBytes: number, limitBytes: number })),
   /** For how long its main thread was blocked in about a minute: the longest time, and the p99. */
   blockedMs: optional(object({ longest: number, p99: number })),
+  /** Only while client threads would help: the share of a minute in which its main thread was busy. */
+  busyThread: optional(object({ ratio: number, advisedThreads: number })),
   observer: optional(observer),
   isAuditFailing: optional(bool),
   reserveBytes: maybe,

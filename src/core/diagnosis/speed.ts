@@ -36,6 +36,8 @@ const ROUND_TRIP_SLOW_MS = 100;
 const READ_SLOW_FACTOR = 5;
 /** Half of the default election timeout. */
 const BLOCKED_MS = 500;
+/** From this share of the time on, a main thread has no reserve for a peak. */
+const SATURATED_RATIO = 0.85;
 /** From either rate per second on, a client that causes most of the load is named. */
 const BUSY = { requests: 100, bytes: 1_000_000 };
 /** More than the reads per second that `doctor` itself sends to a member. */
@@ -172,9 +174,11 @@ export const links = eachWith("status", (member, status, facts) => {
   return servesReads(member) ? PASSED : unknown(`no linearizable read from ${member.name}`);
 });
 
+const NO_PAUSES = "pauses of the main thread are not reported";
+
 /** A single pause, as of a virtual machine, is no warning. */
 export const blockedThread = eachWith("metrics", (_, { blockedMs }) => {
-  if (blockedMs === undefined) return skipped("pauses of the main thread are not reported");
+  if (blockedMs === undefined) return skipped(NO_PAUSES);
   if (blockedMs.longest < BLOCKED_MS) return PASSED;
   const isRepeated = blockedMs.p99 >= BLOCKED_MS;
   return {
@@ -184,6 +188,19 @@ export const blockedThread = eachWith("metrics", (_, { blockedMs }) => {
     advice: "Its main thread was blocked: look for CPU throttling and swapping. On its machine:",
     command: "vmstat 1",
     page: "alerts.md#etcdeventloopdelay",
+  };
+});
+
+export const busyThread = eachWith("metrics", (_, { blockedMs, busyThread: busy }) => {
+  if (blockedMs === undefined) return skipped(NO_PAUSES);
+  if (busy === undefined) return PASSED;
+  return {
+    severity: busy.ratio >= SATURATED_RATIO ? "warning" : "info",
+    summary: "would be faster with client threads",
+    evidence: `its main thread, which also serves the clients, was busy for ${Math.round(100 * busy.ratio)}% of the last minute`,
+    advice: `Restart it with --client-threads=-1, which starts ${busy.advisedThreads} there. Its load:`,
+    command: "etcdx top",
+    page: "tuning.md#client-threads",
   };
 });
 

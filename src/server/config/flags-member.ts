@@ -167,7 +167,7 @@ export const memberFlags: readonly FlagRow[] = [
   row(
     "client-threads",
     "int",
-    "-1",
+    "0",
     "member",
     "Worker threads for client connections (TLS, HTTP/2, gRPC); 0 = the main thread serves them, " +
       "-1 = half of the CPUs, at most 8, none below 4 CPUs, and fewer with little memory.",

@@ -9,6 +9,7 @@ const MIB = 2 ** 20;
 function member(share = 0) {
   const state = { nowMs: 0, usedMib: 100, liveMib: 100, requests: 0, steps: [] as string[] };
   const load = { writtenBytes: 0, trims: 0, incrementalSeconds: [] as number[] };
+  const cpu = { share: 0, ms: 0, changes: [] as boolean[] };
   const faults = { isHeapLarge: false };
   let timer: { readonly dueMs: number; readonly run: () => void } | undefined;
   const after = (ms: number, run: () => void) => {
@@ -20,6 +21,8 @@ function member(share = 0) {
     usedBytes: () => state.usedMib * MIB,
     requests: () => state.requests,
     writtenBytes: () => load.writtenBytes,
+    cpuMs: () => cpu.ms,
+    onLoad: (isLight) => cpu.changes.push(isLight),
     trim: () => load.trims++,
     collectIncrementally: () => load.incrementalSeconds.push(Math.floor(state.nowMs / 1000)),
     random: { intBelow: (bound) => share * bound },
@@ -36,13 +39,14 @@ function member(share = 0) {
     const untilMs = state.nowMs + 1000 * seconds;
     while (timer !== undefined && timer.dueMs <= untilMs) {
       state.requests += (perSecond * (timer.dueMs - state.nowMs)) / 1000;
+      cpu.ms += cpu.share * (timer.dueMs - state.nowMs);
       state.nowMs = timer.dueMs;
       timer.run();
       await Promise.resolve();
     }
     return state.steps.splice(0);
   };
-  return { state, load, faults, run };
+  return { state, load, cpu, faults, run };
 }
 
 test("near the limit garbage is collected, but not again while it does not grow", async () => {
@@ -101,16 +105,28 @@ test("members collect incrementally at different times, and only under light loa
   const members = [member(0), member(0.625)];
   for (const { run } of members) {
     await run(65, 2000);
-    await run(90, 100);
+    await run(140, 100);
   }
-  expect(members.map(({ load }) => load.incrementalSeconds)).toEqual([[120, 150], [146]]);
+  expect(members.map(({ load }) => load.incrementalSeconds)).toEqual([
+    [120, 160, 200],
+    [130, 195],
+  ]);
 });
 
 test.for([
-  [190, [30, 60]],
+  [190, [40, 80]],
   [210, []],
 ] as const)("at %i requests a second, threads collect at seconds %j", async ([rate, seconds]) => {
   const { load, run } = member();
-  await run(65, rate);
+  await run(85, rate);
   expect(load.incrementalSeconds).toEqual(seconds);
+});
+
+test("each change between little and much CPU time is reported once, whatever the requests", async () => {
+  const { cpu, run } = member();
+  for (const share of [0.9, 0.1, 0.2, 0.5, 1.5]) {
+    cpu.share = share;
+    await run(10, 5);
+  }
+  expect(cpu.changes).toEqual([true, false]);
 });

@@ -22,10 +22,15 @@ const HEAVY_MS = 5000;
 const TRIM = { bytes: 8 * 1024 * 1024, gapMs: 10_000 };
 /** The longest time between trims under light load: memory that is freed, as by closed connections, shows no growth. */
 const TRIM_GAP_MS_MAX = 60_000;
-/** Under light load, threads may collect after one to two times this. It is random, so that members differ. */
-const INCREMENTAL_GAP_MS = 30_000;
+/**
+ * Under light load, threads may collect after one to two times this. It is random, so that members differ.
+ * V8 begins 10 to 20 s later, so the collections are less than the 100 s apart after which its memory reducer runs.
+ */
+const INCREMENTAL_GAP_MS = 40_000;
 /** Above so many requests per second in that time, V8 collects often enough, and more collections only delay reads. */
 const INCREMENTAL_RATE_MAX = 200;
+/** Below this share of one CPU, a larger young generation would only take memory. */
+const LIGHT_CPU_SHARE = 0.3;
 
 export interface MemoryReleaseOptions {
   readonly limitBytes: number;
@@ -34,6 +39,10 @@ export interface MemoryReleaseOptions {
   /** Increases with every request. */
   readonly requests: () => number;
   readonly writtenBytes: () => number;
+  /** The CPU time of all threads so far. */
+  readonly cpuMs: () => number;
+  /** The process has begun to need little CPU time, or more again. It starts with the latter. */
+  readonly onLoad: (isLight: boolean) => void;
   /** False if the heap is too large to be collected now. */
   readonly collect: () => boolean;
   /** Lets each thread whose heap has grown collect in steps. */
@@ -55,6 +64,7 @@ export class MemoryRelease {
   #requests: number;
   #lookedMs: number;
   #loadedMs = Number.NEGATIVE_INFINITY;
+  #cpu: { readonly atMs: number; readonly ms: number; readonly isLight: boolean };
   #pausedUntilMs = 0;
   /** The least memory since the last collection. */
   #afterPressure: number;
@@ -68,6 +78,7 @@ export class MemoryRelease {
     this.#options = options;
     this.#requests = this.#requestsSoFar();
     this.#lookedMs = options.clock.monotonicMs();
+    this.#cpu = { atMs: this.#lookedMs, ms: options.cpuMs(), isLight: false };
     this.#trimmedMs = this.#lookedMs;
     this.#incremental = this.#nextIncremental(this.#lookedMs);
     const used = options.usedBytes();
@@ -85,6 +96,7 @@ export class MemoryRelease {
     const nowMs = clock.monotonicMs();
     const used = usedBytes() ?? 0;
     this.#measureLoad(nowMs);
+    this.#measureCpu(nowMs);
     this.#afterPressure = Math.min(this.#afterPressure, used);
     this.#afterTrim = Math.min(this.#afterTrim, used);
     const isHeavy = nowMs - this.#loadedMs < HEAVY_MS;
@@ -131,6 +143,16 @@ export class MemoryRelease {
     if (!isHeavy && seconds < 1) return;
     this.#requests = requests;
     this.#lookedMs = nowMs;
+  }
+
+  /** Requests do not show it: a few lists, or events for many watchers, can keep a member busy. */
+  #measureCpu(nowMs: number): void {
+    const before = this.#cpu;
+    if (nowMs - before.atMs < 1000) return;
+    const ms = this.#options.cpuMs();
+    const isLight = ms - before.ms < LIGHT_CPU_SHARE * (nowMs - before.atMs);
+    this.#cpu = { atMs: nowMs, ms, isLight };
+    if (isLight !== before.isLight) this.#options.onLoad(isLight);
   }
 
   #collect(): boolean {

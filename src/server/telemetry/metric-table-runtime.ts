@@ -95,6 +95,12 @@ export const runtimeMetrics = {
   etcdx_event_loop_delay_seconds: summary(
     "Delay of the event loop in the last whole window of at least a minute, by quantile.",
   ),
+  etcdx_main_thread_busy_ratio: gauge(
+    "Share of the last minute in which the main thread was busy.",
+  ),
+  etcdx_advised_client_threads: gauge(
+    "Client threads that would help this member, whose main thread stays busy; else 0.",
+  ),
   etcdx_rate_limited_requests_total: counter(
     "Requests over a rate limit, by the rule's user or address; action is rejected, delayed or logged.",
     ["rule", "action"],
