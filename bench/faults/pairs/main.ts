@@ -31,7 +31,7 @@ function variantsOf(subject: ServerCommand): ServerCommand[] {
   if (!isEtcdx(subject) || subject.isShipped === true) return [subject];
   // The harness would set the client threads.
   const isChosen = subject.words.some((word) => word.startsWith("--client-threads"));
-  const plain = isChosen ? subject : withFlags(subject, "--client-threads=-1");
+  const plain = isChosen ? subject : withFlags(subject, "--client-threads=0");
   return [
     { ...plain, isShipped: false, name: `${subject.name}, default flags` },
     { ...shipped(subject), name: `${subject.name}, shipped flags` },
