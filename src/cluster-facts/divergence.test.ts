@@ -19,7 +19,10 @@ const usual = {
   isBusy: false,
   release: "0.10.0",
 };
-const [OLD, NEW] = [{ release: "0.9.0", compactRevision: 3 }, { compactRevision: 3 }];
+/** Members of a cluster that was restored twice with a bump. */
+const NEW = { compactRevision: 3, revision: 2_000_000_005 };
+const OLD = { ...NEW, release: "0.9.0" };
+const unbumped = (facts: object) => ({ ...facts, revision: 5 });
 
 function member(facts: Partial<typeof usual>, at: number) {
   let { index, revision, hash, compactRevision, isBusy, release } = { ...usual, ...facts };
@@ -45,6 +48,13 @@ test.each<[string, Partial<typeof usual>[], string[]]>([
   ["one that lags", [{}, {}, { index: 9, revision: 4 }], []],
   ["one that has compacted already", [{}, {}, { hash: 2, compactRevision: 3 }], []],
   ["another hash among members of 0.9.0", [OLD, OLD, { ...OLD, hash: 2 }], ["n3"]],
+  ["another hash of 0.9.0 without a bump", [NEW, NEW, { ...OLD, hash: 2 }].map(unbumped), ["n3"]],
+  ["the hash of 0.9.0 after bumps", [NEW, NEW, { ...OLD, hash: 2 }], []],
+  [
+    "two upgraded members that differ",
+    [NEW, { ...NEW, hash: 3 }, { ...OLD, hash: 2 }],
+    ["n1", "n2"],
+  ],
   ["another hash of 0.9.0 without a compaction", [{}, {}, { release: "0.9.0", hash: 2 }], ["n3"]],
 ])("%s", async (_, facts, diverged) => {
   expect((await compareMembers(facts.map(member), LIMITS)).diverged).toEqual(diverged);

@@ -5,6 +5,7 @@ import {
   MaintenanceService,
   type StatusResponse,
 } from "../api/gen/etcdserverpb.ts";
+import { REVISIONS_AHEAD } from "../base/revision-key.ts";
 import { failureText } from "../cli/failures/failure-text.ts";
 import { hasLegacyHash, type MetricFacts } from "../core/diagnosis/index.ts";
 import type { MemberAccess } from "./member-state.ts";
@@ -89,7 +90,10 @@ export async function compareMembers(
   if (readings.some((one) => readings.some((other) => mayDifferByRelease(one, other))))
     problems.add(UPGRADE_TEXT);
   const diverged = readings
-    .filter((one) => 2 * readings.filter((other) => differ(one, other)).length >= readings.length)
+    .filter((one) => {
+      const compared = readings.filter((other) => !mayDifferByRelease(one, other));
+      return 2 * readings.filter((other) => differ(one, other)).length >= compared.length;
+    })
     .map(({ name }) => name);
   return { diverged, problem: [...problems].join("; ") };
 }
@@ -113,7 +117,8 @@ function areComparable({ hash, status }: Reading, other: Reading): boolean {
 function mayDifferByRelease(one: Reading, other: Reading): boolean {
   if (!one.program?.isEtcdx || !other.program?.isEtcdx || !hashesDiffer(one, other)) return false;
   const isCompacted = one.hash?.compactRevision !== -1;
-  return isCompacted && hasLegacyHash(one.program) !== hasLegacyHash(other.program);
+  const mayBeBumped = revisionOf(one.status) >= REVISIONS_AHEAD;
+  return isCompacted && mayBeBumped && hasLegacyHash(one.program) !== hasLegacyHash(other.program);
 }
 
 function hashesDiffer(one: Reading, other: Reading): boolean {
