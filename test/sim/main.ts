@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // npm run sim                                  one batch of 100 seeds
-// npm run sim -- --seeds 1000 --minutes 10     a longer one, from seed 1
+// npm run sim -- --seeds 1000                  a longer one, from seed 1
 // npm run sim -- --seeds 1000 --jobs 2         the same in two processes
 // npm run sim -- --early-apply 100             each start has that flag with this chance, in percent
 // npm run sim -- --seed 42 --trace             one run, with all its events

@@ -83,7 +83,7 @@ test("a backlog of short lines reaches its file, although no later line is logge
   const outputs = await LogOutputs.open([path], noStreams);
   onTestFinished(() => outputs.close());
   // The child confirms these in more writes than its socket can hold unread.
-  const [line, count] = [`${"x".repeat(31)}\n`, 120_000];
+  const [line, count] = [`${"x".repeat(199)}\n`, 20_000];
   for (let at = 0; at < count; at++) write(outputs, line);
   let bytes = 0;
   const buffer = Buffer.alloc(1024 * 1024);
