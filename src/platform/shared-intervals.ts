@@ -15,8 +15,8 @@ interface Job {
 }
 
 /**
- * Timers whose short intervals share one wake-up, if they are multiples of `SHARED_INTERVAL_MS`. The
- * first run of such a job can be early or late by less than that.
+ * Timers whose short intervals share one wake-up, if they are multiples of `SHARED_INTERVAL_MS`. A
+ * run of such a job can be early or late by less than that.
  */
 export function withSharedIntervals(timers: Timers, clock: Clock): Timers {
   const jobs = new Set<Job>();

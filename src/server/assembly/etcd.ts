@@ -4,7 +4,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { osRandom } from "../../platform/os-random.ts";
-import { withSharedIntervals } from "../../platform/shared-intervals.ts";
+import { SHARED_INTERVAL_MS, withSharedIntervals } from "../../platform/shared-intervals.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
 import { trackWorkers } from "../../platform/thread-memory.ts";
@@ -14,14 +14,12 @@ import { MemberRun, type RunEnd } from "./member-run.ts";
 import type { Platform } from "./platform.ts";
 import { Ports } from "./ports.ts";
 
-export function systemPlatform({ unsafeNoFsync }: ServerConfig): Platform {
+export function systemPlatform({ unsafeNoFsync, heartbeatIntervalMs }: ServerConfig): Platform {
   const disk = new NodeDisk({ neverSyncs: unsafeNoFsync });
-  return {
-    disk,
-    clock: systemClock,
-    timers: withSharedIntervals(systemTimers, systemClock),
-    random: osRandom,
-  };
+  // Raft would miss a tick of another length whenever the shared wake-up came early.
+  const canShare = heartbeatIntervalMs === SHARED_INTERVAL_MS;
+  const timers = canShare ? withSharedIntervals(systemTimers, systemClock) : systemTimers;
+  return { disk, clock: systemClock, timers, random: osRandom };
 }
 
 /** A running member. */

@@ -12,7 +12,7 @@ export interface Platform {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
-  /** Told when the process begins to need little CPU time, or more again. Only its owner may tune V8 for that. */
+  /** Told when the load becomes light, and when that ends. Only the owner of the process may tune V8 for it. */
   readonly onLoad?: (isLight: boolean) => void;
   /** Sizes of the log, which tests make small. */
   readonly wal?: WalOptions;

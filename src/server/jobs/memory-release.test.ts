@@ -122,11 +122,19 @@ test.for([
   expect(load.incrementalSeconds).toEqual(seconds);
 });
 
-test("each change between little and much CPU time is reported once, whatever the requests", async () => {
+test("each change between little and much CPU time is reported once", async () => {
   const { cpu, run } = member();
   for (const share of [0.9, 0.1, 0.2, 0.5, 1.5]) {
     cpu.share = share;
     await run(10, 5);
   }
+  expect(cpu.changes).toEqual([true, false]);
+});
+
+test("many requests are no light load, even if a CPU limit leaves them little time", async () => {
+  const { cpu, run } = member();
+  cpu.share = 0.25;
+  await run(10, 5);
+  await run(10, 2000);
   expect(cpu.changes).toEqual([true, false]);
 });

@@ -41,7 +41,7 @@ export interface MemoryReleaseOptions {
   readonly writtenBytes: () => number;
   /** The CPU time of all threads so far. */
   readonly cpuMs: () => number;
-  /** The process has begun to need little CPU time, or more again. It starts with the latter. */
+  /** The load has become light, or is no longer light. At the start it is not. */
   readonly onLoad: (isLight: boolean) => void;
   /** False if the heap is too large to be collected now. */
   readonly collect: () => boolean;
@@ -64,7 +64,8 @@ export class MemoryRelease {
   #requests: number;
   #lookedMs: number;
   #loadedMs = Number.NEGATIVE_INFINITY;
-  #cpu: { readonly atMs: number; readonly ms: number; readonly isLight: boolean };
+  #cpu: { readonly atMs: number; readonly ms: number; readonly isBusy: boolean };
+  #isLight = false;
   #pausedUntilMs = 0;
   /** The least memory since the last collection. */
   #afterPressure: number;
@@ -78,7 +79,7 @@ export class MemoryRelease {
     this.#options = options;
     this.#requests = this.#requestsSoFar();
     this.#lookedMs = options.clock.monotonicMs();
-    this.#cpu = { atMs: this.#lookedMs, ms: options.cpuMs(), isLight: false };
+    this.#cpu = { atMs: this.#lookedMs, ms: options.cpuMs(), isBusy: true };
     this.#trimmedMs = this.#lookedMs;
     this.#incremental = this.#nextIncremental(this.#lookedMs);
     const used = options.usedBytes();
@@ -96,10 +97,10 @@ export class MemoryRelease {
     const nowMs = clock.monotonicMs();
     const used = usedBytes() ?? 0;
     this.#measureLoad(nowMs);
-    this.#measureCpu(nowMs);
     this.#afterPressure = Math.min(this.#afterPressure, used);
     this.#afterTrim = Math.min(this.#afterTrim, used);
     const isHeavy = nowMs - this.#loadedMs < HEAVY_MS;
+    this.#reportLoad(nowMs, isHeavy);
     const isNearLimit = used >= PRESSURE_SHARE * limitBytes;
     const hasGrown = used - this.#afterPressure >= GROWTH_SHARE * limitBytes;
     this.#cancel = timers.after(
@@ -145,14 +146,17 @@ export class MemoryRelease {
     this.#lookedMs = nowMs;
   }
 
-  /** Requests do not show it: a few lists, or events for many watchers, can keep a member busy. */
-  #measureCpu(nowMs: number): void {
+  /** A few lists can keep a member busy, and a CPU limit can hide heavy load. So both measures count. */
+  #reportLoad(nowMs: number, isHeavy: boolean): void {
     const before = this.#cpu;
-    if (nowMs - before.atMs < 1000) return;
-    const ms = this.#options.cpuMs();
-    const isLight = ms - before.ms < LIGHT_CPU_SHARE * (nowMs - before.atMs);
-    this.#cpu = { atMs: nowMs, ms, isLight };
-    if (isLight !== before.isLight) this.#options.onLoad(isLight);
+    if (nowMs - before.atMs >= 1000) {
+      const ms = this.#options.cpuMs();
+      const isBusy = ms - before.ms >= LIGHT_CPU_SHARE * (nowMs - before.atMs);
+      this.#cpu = { atMs: nowMs, ms, isBusy };
+    }
+    const isLight = !isHeavy && !this.#cpu.isBusy;
+    if (isLight !== this.#isLight) this.#options.onLoad(isLight);
+    this.#isLight = isLight;
   }
 
   #collect(): boolean {

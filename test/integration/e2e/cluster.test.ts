@@ -23,7 +23,7 @@ test("writes leave no lines in the members' logs", async () => {
   await cluster.dispose();
 });
 
-/** etcd gives the first two at each start, and the others if the machine is busy. */
+/** etcd gives the first two at each start, and the other two if the machine is busy. */
 const WARNINGS_OF_ETCD = [
   "Running http and grpc server on single port. This is not recommended for production.",
   "simple token is not cryptographically signed",
