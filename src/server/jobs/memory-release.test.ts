@@ -138,3 +138,12 @@ test("many requests are no light load, even if a CPU limit leaves them little ti
   await run(10, 2000);
   expect(cpu.changes).toEqual([true, false]);
 });
+
+test("one busy second, as for a list, does not end light load", async () => {
+  const { cpu, run } = member();
+  for (const share of [0.1, 0.1, 0.1, 0.1, 0.1, 0.1, 0.9, 0.1, 0.1, 0.1, 0.1]) {
+    cpu.share = share;
+    await run(1, 100);
+  }
+  expect(cpu.changes).toEqual([true]);
+});

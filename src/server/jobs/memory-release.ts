@@ -29,8 +29,8 @@ const TRIM_GAP_MS_MAX = 60_000;
 const INCREMENTAL_GAP_MS = 40_000;
 /** Above so many requests per second in that time, V8 collects often enough, and more collections only delay reads. */
 const INCREMENTAL_RATE_MAX = 200;
-/** Below this share of one CPU, a larger young generation would only take memory. */
-const LIGHT_CPU_SHARE = 0.3;
+/** Below this share of one CPU, a larger young generation would only take memory. The time is longer than a single list. */
+const LIGHT_CPU = { share: 0.3, ms: 5000 };
 
 export interface MemoryReleaseOptions {
   readonly limitBytes: number;
@@ -149,9 +149,9 @@ export class MemoryRelease {
   /** A few lists can keep a member busy, and a CPU limit can hide heavy load. So both measures count. */
   #reportLoad(nowMs: number, isHeavy: boolean): void {
     const before = this.#cpu;
-    if (nowMs - before.atMs >= 1000) {
+    if (nowMs - before.atMs >= LIGHT_CPU.ms) {
       const ms = this.#options.cpuMs();
-      const isBusy = ms - before.ms >= LIGHT_CPU_SHARE * (nowMs - before.atMs);
+      const isBusy = ms - before.ms >= LIGHT_CPU.share * (nowMs - before.atMs);
       this.#cpu = { atMs: nowMs, ms, isBusy };
     }
     const isLight = !isHeavy && !this.#cpu.isBusy;
