@@ -49,6 +49,7 @@ test.each<[string, Partial<typeof usual>[], string[]]>([
   ["one that has compacted already", [{}, {}, { hash: 2, compactRevision: 3 }], []],
   ["another hash among members of 0.9.0", [OLD, OLD, { ...OLD, hash: 2 }], ["n3"]],
   ["another hash of 0.9.0 without a bump", [NEW, NEW, { ...OLD, hash: 2 }].map(unbumped), ["n3"]],
+  ["another revision of 0.9.0", [NEW, NEW, { ...OLD, hash: 2, revision: 2e9 }], ["n3"]],
   ["the hash of 0.9.0 after bumps", [NEW, NEW, { ...OLD, hash: 2 }], []],
   [
     "two upgraded members that differ",

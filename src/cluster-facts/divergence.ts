@@ -92,7 +92,9 @@ export async function compareMembers(
   const diverged = readings
     .filter((one) => {
       const compared = readings.filter((other) => !mayDifferByRelease(one, other));
-      return 2 * readings.filter((other) => differ(one, other)).length >= compared.length;
+      const inAnyWay = readings.filter((other) => differ(one, other));
+      const inHash = compared.filter((other) => hashesDiffer(one, other));
+      return 2 * inAnyWay.length >= readings.length || 2 * inHash.length >= compared.length;
     })
     .map(({ name }) => name);
   return { diverged, problem: [...problems].join("; ") };
