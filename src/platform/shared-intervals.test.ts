@@ -57,3 +57,11 @@ test("a job that an earlier one has cancelled does not run", () => {
   wakeAt(100);
   expect(runs).toEqual([]);
 });
+
+test("the tick runs before a job that was started earlier", () => {
+  const { timers, wakeAt } = shared();
+  const runs: number[] = [];
+  for (const ms of [200, 100]) timers.every(ms, () => runs.push(ms));
+  wakeAt(200);
+  expect(runs).toEqual([100, 200]);
+});

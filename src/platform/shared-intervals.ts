@@ -23,9 +23,11 @@ export function withSharedIntervals(timers: Timers, clock: Clock): Timers {
   let stop: Cancel | undefined;
   const runDue = (): void => {
     const nowMs = clock.monotonicMs();
+    // Raft's tick comes first: behind jobs of varying length, it would sometimes skip a heartbeat.
+    for (const job of jobs) if (job.ms === SHARED_INTERVAL_MS) job.run();
     for (const job of jobs) {
       // By the clock, since a busy process has fewer wake-ups.
-      if (job.ms > SHARED_INTERVAL_MS && job.dueMs - nowMs > SHARED_INTERVAL_MS / 2) continue;
+      if (job.ms === SHARED_INTERVAL_MS || job.dueMs - nowMs > SHARED_INTERVAL_MS / 2) continue;
       job.dueMs = nowMs + job.ms;
       job.run();
     }

@@ -39,8 +39,8 @@ export interface MemoryReleaseOptions {
   /** Increases with every request. */
   readonly requests: () => number;
   readonly writtenBytes: () => number;
-  /** The CPU time of all threads so far. */
-  readonly cpuMs: () => number;
+  /** The CPU time of all threads so far, and the main thread's busy time, which includes throttling. */
+  readonly busyMs: () => readonly number[];
   /** The load has become light, or is no longer light. At the start it is not. */
   readonly onLoad: (isLight: boolean) => void;
   /** False if the heap is too large to be collected now. */
@@ -64,7 +64,7 @@ export class MemoryRelease {
   #requests: number;
   #lookedMs: number;
   #loadedMs = Number.NEGATIVE_INFINITY;
-  #cpu: { readonly atMs: number; readonly ms: number; readonly isBusy: boolean };
+  #cpu: { readonly atMs: number; readonly ms: readonly number[]; readonly isBusy: boolean };
   #isLight = false;
   #pausedUntilMs = 0;
   /** The least memory since the last collection. */
@@ -79,7 +79,7 @@ export class MemoryRelease {
     this.#options = options;
     this.#requests = this.#requestsSoFar();
     this.#lookedMs = options.clock.monotonicMs();
-    this.#cpu = { atMs: this.#lookedMs, ms: options.cpuMs(), isBusy: true };
+    this.#cpu = { atMs: this.#lookedMs, ms: options.busyMs(), isBusy: true };
     this.#trimmedMs = this.#lookedMs;
     this.#incremental = this.#nextIncremental(this.#lookedMs);
     const used = options.usedBytes();
@@ -146,12 +146,13 @@ export class MemoryRelease {
     this.#lookedMs = nowMs;
   }
 
-  /** A few lists can keep a member busy, and a CPU limit can hide heavy load. So both measures count. */
+  /** Requests show a burst at once, but a few lists can keep a member busy too. So both measures count. */
   #reportLoad(nowMs: number, isHeavy: boolean): void {
     const before = this.#cpu;
     if (nowMs - before.atMs >= LIGHT_CPU.ms) {
-      const ms = this.#options.cpuMs();
-      const isBusy = ms - before.ms >= LIGHT_CPU.share * (nowMs - before.atMs);
+      const ms = this.#options.busyMs();
+      const lightMs = LIGHT_CPU.share * (nowMs - before.atMs);
+      const isBusy = ms.some((each, at) => each - (before.ms[at] ?? 0) >= lightMs);
       this.#cpu = { atMs: nowMs, ms, isBusy };
     }
     const isLight = !isHeavy && !this.#cpu.isBusy;
