@@ -23,7 +23,7 @@ export function withSharedIntervals(timers: Timers, clock: Clock): Timers {
   let stop: Cancel | undefined;
   const runDue = (): void => {
     const nowMs = clock.monotonicMs();
-    // Raft's tick comes first: behind jobs of varying length, it would sometimes skip a heartbeat.
+    // Raft's tick is among these. Behind longer jobs, it would sometimes skip a heartbeat.
     for (const job of jobs) if (job.ms === SHARED_INTERVAL_MS) job.run();
     for (const job of jobs) {
       // By the clock, since a busy process has fewer wake-ups.

@@ -9,7 +9,7 @@ const MIB = 2 ** 20;
 function member(share = 0) {
   const state = { nowMs: 0, usedMib: 100, liveMib: 100, requests: 0, steps: [] as string[] };
   const load = { writtenBytes: 0, trims: 0, incrementalSeconds: [] as number[] };
-  const cpu = { share: 0, ms: 0, changes: [] as boolean[] };
+  const cpu = { share: 0, ms: 0, measure: 0, changes: [] as boolean[] };
   const faults = { isHeapLarge: false };
   let timer: { readonly dueMs: number; readonly run: () => void } | undefined;
   const after = (ms: number, run: () => void) => {
@@ -21,7 +21,7 @@ function member(share = 0) {
     usedBytes: () => state.usedMib * MIB,
     requests: () => state.requests,
     writtenBytes: () => load.writtenBytes,
-    busyMs: () => [cpu.ms / 10, cpu.ms],
+    busyMs: () => [0, 1].map((at) => (at === cpu.measure ? cpu.ms : 0)),
     onLoad: (isLight) => cpu.changes.push(isLight),
     trim: () => load.trims++,
     collectIncrementally: () => load.incrementalSeconds.push(Math.floor(state.nowMs / 1000)),
@@ -122,8 +122,9 @@ test.for([
   expect(load.incrementalSeconds).toEqual(seconds);
 });
 
-test("each change between little and much CPU time is reported once", async () => {
+test.each([0, 1])("each change of the busy time %i is reported once", async (measure) => {
   const { cpu, run } = member();
+  cpu.measure = measure;
   for (const share of [0.9, 0.1, 0.2, 0.5, 1.5]) {
     cpu.share = share;
     await run(10, 5);

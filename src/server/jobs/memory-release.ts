@@ -29,7 +29,7 @@ const TRIM_GAP_MS_MAX = 60_000;
 const INCREMENTAL_GAP_MS = 40_000;
 /** Above so many requests per second in that time, V8 collects often enough, and more collections only delay reads. */
 const INCREMENTAL_RATE_MAX = 200;
-/** Below this share of one CPU, a larger young generation would only take memory. The time is longer than a single list. */
+/** Below this share of one CPU, a larger young generation would only take memory. Over this time, an ordinary list stays below it. */
 const LIGHT_CPU = { share: 0.3, ms: 5000 };
 
 export interface MemoryReleaseOptions {
