@@ -67,7 +67,7 @@ test("a frozen young generation keeps its size, and another one grows", async ()
   expect(await growth("memory.freezeNursery(); memory.unfreezeNursery();")).toBeGreaterThan(8);
 });
 
-test("a function is optimized after a thousand calls, which V8 would not do by itself", async () => {
+test("a function is optimized after a thousand calls, unless a short-lived thread runs", async () => {
   const isOptimized = (setup: string) =>
     run(
       `${setup}
@@ -78,6 +78,25 @@ test("a function is optimized after a thousand calls, which V8 would not do by i
     );
   expect(await isOptimized("memory.optimizeEarly();")).toBe(true);
   expect(await isOptimized("")).toBe(false);
+
+  const module = JSON.stringify(new URL("./worker-thread.ts", import.meta.url));
+  const twoThreads = `import { WorkerThread } from ${module};
+    memory.optimizeEarly();
+    const url = new URL("data:text/javascript,setInterval(() => {}, 1000)");
+    const threads = ["a", "b"].map((name) => new WorkerThread(url, { name, isShortLived: true }));
+    await threads[0].stop();`;
+  expect(await isOptimized(twoThreads)).toBe(false);
+  expect(await isOptimized(`${twoThreads} await threads[1].stop();`)).toBe(true);
+});
+
+test("a short-lived thread sets no flag in a program that has not asked for early optimization", async () => {
+  const program = `import { cachedDataVersionTag } from "node:v8";
+    const before = cachedDataVersionTag();
+    const resume = memory.suspendEarlyOptimization();
+    const during = cachedDataVersionTag();
+    resume();
+    console.log(JSON.stringify([during === before, cachedDataVersionTag() === before]));`;
+  expect(await run(program)).toEqual([true, true]);
 });
 
 test.each([[[]], [["--expose-gc"]]])(

@@ -18,6 +18,7 @@
  * Not here: commands and signals (`commands/server`), configuration (`server/config`).
  */
 
+export type { Load } from "../jobs/index.ts";
 export { certificateFindings } from "./certificate-findings.ts";
 export { type RunningEtcd, startEtcd, systemPlatform } from "./etcd.ts";
 export { memoryBudget } from "./memory-budget.ts";

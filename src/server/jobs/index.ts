@@ -25,7 +25,7 @@ export { LeaderMonitor } from "./leader-monitor.ts";
 export { LearnerPromoter } from "./learner-promoter.ts";
 export { LeaseExpiry } from "./lease-expiry.ts";
 export { MainThreadLoad } from "./main-thread-load.ts";
-export { MemoryRelease } from "./memory-release.ts";
+export { type Load, MemoryRelease } from "./memory-release.ts";
 export { PrefixCounter } from "./prefix-counter.ts";
 export { disarmRemovedMembers } from "./removed-member-alarms.ts";
 export { Scrubber } from "./scrubber.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { MemoryRelease } from "./memory-release.ts";
+import { type Load, MemoryRelease } from "./memory-release.ts";
 
 const MIB = 2 ** 20;
 
@@ -9,7 +9,7 @@ const MIB = 2 ** 20;
 function member(share = 0) {
   const state = { nowMs: 0, usedMib: 100, liveMib: 100, requests: 0, steps: [] as string[] };
   const load = { writtenBytes: 0, trims: 0, incrementalSeconds: [] as number[] };
-  const cpu = { share: 0, ms: 0, measure: 0, changes: [] as boolean[] };
+  const cpu = { share: 0, ms: 0, measure: 0, changes: [] as Load[] };
   const faults = { isHeapLarge: false };
   let timer: { readonly dueMs: number; readonly run: () => void } | undefined;
   const after = (ms: number, run: () => void) => {
@@ -22,7 +22,7 @@ function member(share = 0) {
     requests: () => state.requests,
     writtenBytes: () => load.writtenBytes,
     busyMs: () => [0, 1].map((at) => (at === cpu.measure ? cpu.ms : 0)),
-    onLoad: (isLight) => cpu.changes.push(isLight),
+    onLoad: (changed) => cpu.changes.push(changed),
     trim: () => load.trims++,
     collectIncrementally: () => load.incrementalSeconds.push(Math.floor(state.nowMs / 1000)),
     random: { intBelow: (bound) => share * bound },
@@ -129,15 +129,25 @@ test.each([0, 1])("each change of the busy time %i is reported once", async (mea
     cpu.share = share;
     await run(10, 5);
   }
-  expect(cpu.changes).toEqual([true, false]);
+  expect(cpu.changes).toEqual(["light", "medium"]);
 });
 
 test("many requests are no light load, even if a CPU limit leaves them little time", async () => {
   const { cpu, run } = member();
   cpu.share = 0.25;
   await run(10, 5);
-  await run(10, 2000);
-  expect(cpu.changes).toEqual([true, false]);
+  await run(4, 2000);
+  expect(cpu.changes).toEqual(["light", "medium"]);
+});
+
+test("heavy load is lasting from its 10,000th request until it ends, and bursts do not add up", async () => {
+  const { cpu, run } = member();
+  for (const seconds of [3, 3, 8]) {
+    await run(10, 5);
+    await run(seconds, 2000);
+  }
+  await run(10, 5);
+  expect(cpu.changes.join(" ")).toBe("light medium light medium light medium lasting light");
 });
 
 test("one busy second, as for a list, does not end light load", async () => {
@@ -146,5 +156,5 @@ test("one busy second, as for a list, does not end light load", async () => {
     cpu.share = share;
     await run(1, 100);
   }
-  expect(cpu.changes).toEqual([true]);
+  expect(cpu.changes).toEqual(["light"]);
 });

@@ -31,6 +31,11 @@ const INCREMENTAL_GAP_MS = 40_000;
 const INCREMENTAL_RATE_MAX = 200;
 /** Below this share of one CPU, a larger young generation would only take memory. Over this time, an ordinary list stays below it. */
 const LIGHT_CPU = { share: 0.3, ms: 5000 };
+/** With so many requests in one period of heavy load, V8 optimizes their path by itself. */
+const LASTING_REQUESTS_MIN = 10_000;
+
+/** A burst, or a few requests that take much CPU time, are "medium". */
+export type Load = "light" | "medium" | "lasting";
 
 export interface MemoryReleaseOptions {
   readonly limitBytes: number;
@@ -41,8 +46,8 @@ export interface MemoryReleaseOptions {
   readonly writtenBytes: () => number;
   /** The CPU time of all threads so far, and the main thread's busy time, which includes throttling. */
   readonly busyMs: () => readonly number[];
-  /** The load has become light, or is no longer light. At the start it is not. */
-  readonly onLoad: (isLight: boolean) => void;
+  /** The load has changed. At the start it is medium. */
+  readonly onLoad: (load: Load) => void;
   /** False if the heap is too large to be collected now. */
   readonly collect: () => boolean;
   /** Lets each thread whose heap has grown collect in steps. */
@@ -65,7 +70,8 @@ export class MemoryRelease {
   #lookedMs: number;
   #loadedMs = Number.NEGATIVE_INFINITY;
   #cpu: { readonly atMs: number; readonly ms: readonly number[]; readonly isBusy: boolean };
-  #isLight = false;
+  #load: Load = "medium";
+  #requestsBeforeHeavy: number;
   #pausedUntilMs = 0;
   /** The least memory since the last collection. */
   #afterPressure: number;
@@ -78,6 +84,7 @@ export class MemoryRelease {
   constructor(options: MemoryReleaseOptions) {
     this.#options = options;
     this.#requests = this.#requestsSoFar();
+    this.#requestsBeforeHeavy = options.requests();
     this.#lookedMs = options.clock.monotonicMs();
     this.#cpu = { atMs: this.#lookedMs, ms: options.busyMs(), isBusy: true };
     this.#trimmedMs = this.#lookedMs;
@@ -155,9 +162,12 @@ export class MemoryRelease {
       const isBusy = ms.some((each, at) => each - (before.ms[at] ?? 0) >= lightMs);
       this.#cpu = { atMs: nowMs, ms, isBusy };
     }
-    const isLight = !isHeavy && !this.#cpu.isBusy;
-    if (isLight !== this.#isLight) this.#options.onLoad(isLight);
-    this.#isLight = isLight;
+    const requests = this.#options.requests();
+    if (!isHeavy) this.#requestsBeforeHeavy = requests;
+    let load: Load = isHeavy || this.#cpu.isBusy ? "medium" : "light";
+    if (requests - this.#requestsBeforeHeavy >= LASTING_REQUESTS_MIN) load = "lasting";
+    if (load !== this.#load) this.#options.onLoad(load);
+    this.#load = load;
   }
 
   #collect(): boolean {
