@@ -14,6 +14,7 @@ import { recentVersions } from "../../../src/top/keys/recent-versions.ts";
 import { churn } from "../../support/harness/churn.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { readMetric } from "../../support/harness/metrics.ts";
+import { ProxyProcess } from "../../support/harness/proxy-process.ts";
 import { etcdxCommand, type ServerCommand } from "../../support/harness/server-command.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { runEtcdx } from "../etcdx-process.ts";
@@ -176,6 +177,30 @@ test(
       if (server !== ETCD) expect(stderr).toBe("");
       else
         expect(stderr).toMatch(/^Warning: this starts a watch \d+ revisions back, .* root role\n$/);
+    }
+  },
+);
+
+test(
+  "behind a proxy with a namespace, a long history has only that namespace's keys",
+  LONG,
+  async () => {
+    const { endpoint, deletedAt } = await longHistory(ETCD);
+    for (const server of [ETCD, etcdxCommand()]) {
+      const proxy = await ProxyProcess.start(server, endpoint, ["--namespace=/app"]);
+      onTestFinished(() => proxy.close());
+      const flags = [`--endpoints=${proxy.endpoint}`, "--command-timeout=60s"];
+      const period = [`--since=${deletedAt - 1}`, `--until=${deletedAt}`];
+      const { stdout, stderr } = await runEtcdx([
+        "ctl",
+        "history",
+        "--prefix",
+        "/",
+        ...period,
+        ...flags,
+      ]);
+      expect(stdout).toContain("deleted  /gone");
+      expect(stderr).toMatch(/^Warning: this starts a watch .* gRPC proxy/m);
     }
   },
 );
