@@ -96,6 +96,12 @@ test.each(["utf8", "utf16le"] as const)("the current context may be saved in %s"
   expect(store.current()).toBe("test");
 });
 
+test("an empty --client-config turns off the variable's file", async () => {
+  store.use(undefined);
+  const variables = { ETCDCTL_CLIENT_CONFIG: store.fileOf("prod") };
+  expect(await connection("--client-config=", variables)).toMatchObject({ to: "@127.0.0.1:2379" });
+});
+
 test("a client file and the variables of another cluster do not exchange logins", async () => {
   const file = store.fileOf("prod");
   const named = { ETCDCTL_CLIENT_CONFIG: file };

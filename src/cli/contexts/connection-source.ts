@@ -49,7 +49,9 @@ export function applyConnection(
   const { values, environment } = call;
   const hasFiles = values.flag(CONTEXT) !== undefined;
   const context = hasFiles ? chooseContext(call, mayUseCurrent) : undefined;
-  const path = values.ownText(CLIENT_CONFIG) || environment[variableName(CLIENT_CONFIG)];
+  const path = values.changed(CLIENT_CONFIG)
+    ? values.ownText(CLIENT_CONFIG)
+    : environment[variableName(CLIENT_CONFIG)];
   if (context !== undefined) {
     applyVariables(withoutConnection(environment));
     applyContext(call, context);
