@@ -19,7 +19,7 @@ import {
 import { importEtcdx } from "./node/images.ts";
 import { ROOT, shell } from "./node/programs.ts";
 
-const VERSIONS = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"];
+const VERSIONS = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"];
 const GIT = ["-C", ROOT, "-c", "safe.directory=*"];
 const EACH_ONCE = { fewest: 2, stopped: ["etcd-2", "etcd-1", "etcd-0"] };
 const GRACE_PERIOD = "kubectl get pod etcd-0 -o jsonpath={.spec.terminationGracePeriodSeconds}";
@@ -98,6 +98,8 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasReleases())("an installation",
     ["0.7.0", 4],
     ["0.8.0", 3],
     ["0.8.0", 4],
+    ["0.9.0", 3],
+    ["0.9.0", 4],
   ] as const)(
     "of %s is upgraded with its values and permissions by Helm %i, and rolled back",
     async (version, helm) => {

@@ -51,6 +51,7 @@ test("every release has its scripts", () => {
       "0.6.0",
       "0.7.0",
       "0.8.0",
+      "0.9.0",
     ]),
   );
 });
