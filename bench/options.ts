@@ -42,12 +42,12 @@ Without PART, the first three run.
   --rounds N     workloads: rounds in each start, after as many for warm-up (6); pairs: seeds
   --seconds N    length of a workload's round (0.2), or of a fault (12)
   --members N    workloads: members of each cluster; the rows of the store always have one (3)
-  --tls          workloads: mutual TLS on all ports
+  --tls          steady, workloads: mutual TLS on all ports
   --keys N       size of the data set, a multiple of 100; lists and scenarios scale with it (100000)
   --sizes a,b    large: gigabytes of values; the disk needs three times as much (2,8,32)
   --scale N      large: values are N times as large, and the keys fewer; up to 100 (1)
   --seed N       workloads: seed of keys and values; pairs: the first seed (1)
-  --parallel N   faults: clusters that run concurrently (one for two CPUs); pairs: seeds (1)
+  --parallel N   faults: clusters that run concurrently (one for two CPUs); pairs: seeds (1); steady: starts (1)
   --warm N       faults: puts of each client before the fault; published rows name another number (800)
   --dir D        where the data directories go (the temporary directory)
   --update-docs  writes the results into the manual; with faults and scenarios, --only replaces single rows

@@ -4,13 +4,17 @@
 import { availableParallelism } from "node:os";
 import { trackMachineLoad } from "../test/support/harness/process-cpu.ts";
 import type { Options } from "./options.ts";
-import { caption, comparisonTable, type Figure } from "./report.ts";
+import { anonymousMegabytes } from "./process-memory.ts";
+import { caption, comparisonTable, type Figure, type Start } from "./report.ts";
 import { allEnded, repeatStarts, STARTS } from "./starts.ts";
 import { mean, median, p99, sum } from "./statistics.ts";
 import { Plane, WINDOW_SECONDS, type Window } from "./steady-plane.ts";
 
 const MINUTE_SECONDS = 60;
 const DURATION_SECONDS = 120;
+/** A run of at least this length is judged from its fifth minute on. */
+const LONG_RUN_SECONDS = 600;
+const MEMORY_SAMPLE_MS = 1000;
 /** For one to four clusters, the nodes per CPU with which they use about 60 % of the machine. */
 const NODES_PER_CPU = [500, 200, 100, 50];
 const SETUP_SECONDS_PER_CLUSTER = 3;
@@ -27,11 +31,12 @@ export const STEADY_ROWS = {
   memory: "anonymous memory of a member, MiB",
   failures: "failed requests",
 } as const;
+const PEAK_MEMORY_ROW = "peak anonymous memory of a member in the whole run, MiB";
 const { cpu, writeP99, list, failures } = STEADY_ROWS;
 const FIRST_MINUTE_ROWS: readonly string[] = [cpu, writeP99, list, failures];
 
-function nodesOf({ nodes, commands }: Options): number {
-  const perCpu = NODES_PER_CPU[commands.length - 1];
+function nodesOf({ nodes, commands, parallel = 1 }: Options): number {
+  const perCpu = NODES_PER_CPU[commands.length * parallel - 1];
   if (nodes !== undefined) return nodes;
   if (perCpu === undefined) throw new Error("more than four clusters at once need --nodes");
   return perCpu * availableParallelism();
@@ -54,46 +59,89 @@ export function figuresOf(windows: readonly Window[]): Figure[] {
   return keys.map((key) => ({ row: STEADY_ROWS[key], value: values[key] }));
 }
 
+function judgedFromSecond(duration: number): number {
+  if (duration >= LONG_RUN_SECONDS) return 4 * MINUTE_SECONDS;
+  return duration > MINUTE_SECONDS ? MINUTE_SECONDS : 0;
+}
+
 /** A window belongs to the period in which it begins. A run of at most a minute has one set of rows. */
 export function figuresByPeriod(windows: readonly Window[], duration: number): Figure[] {
   if (duration <= MINUTE_SECONDS) return figuresOf(windows);
   const beginMs = (at: number) => sum(windows.slice(0, at).map(({ millis }) => millis));
-  // The windows of a smoke run take no time, and an overloaded cluster may begin none after the first minute.
-  const later = windows.findIndex((_, at) => beginMs(at) >= MINUTE_SECONDS * 1000);
-  const split = later === -1 ? windows.length - 1 : later;
-  const first = figuresOf(windows.slice(0, split))
+  const firstAfter = (second: number) => {
+    const found = windows.findIndex((_, at) => beginMs(at) >= second * 1000);
+    // The windows of a smoke run take no time, and an overloaded cluster may begin none so late.
+    return found === -1 ? windows.length - 1 : found;
+  };
+  const first = figuresOf(windows.slice(0, firstAfter(MINUTE_SECONDS)))
     .filter(({ row }) => FIRST_MINUTE_ROWS.includes(row))
     .map(({ row, value }) => ({ row: FIRST_MINUTE + row, value }));
-  return [...figuresOf(windows.slice(split)), ...first];
+  return [...figuresOf(windows.slice(firstAfter(judgedFromSecond(duration)))), ...first];
 }
 
 /** The period of the rows that are not those of the first minute. */
 export function periodText(duration: number): string {
-  return `from second ${duration > MINUTE_SECONDS ? MINUTE_SECONDS : 0} to ${duration}`;
+  return `from second ${judgedFromSecond(duration)} to ${duration}`;
+}
+
+/** The most memory that any member of each plane has had. */
+function trackPeaks(planes: readonly Plane[], cleanup: AsyncDisposableStack): Map<Plane, number> {
+  const peaks = new Map<Plane, number>();
+  const sample = () => {
+    for (const plane of planes) {
+      peaks.set(plane, Math.max(peaks.get(plane) ?? 0, ...plane.pids.map(anonymousMegabytes)));
+    }
+  };
+  sample();
+  cleanup.use(setInterval(sample, MEMORY_SAMPLE_MS));
+  return peaks;
+}
+
+/** Measures the clusters of `count` starts at the same time. */
+async function measureStarts(count: number, turn: number, options: Options) {
+  const { commands, duration = DURATION_SECONDS, isSecure } = options;
+  await using cleanup = new AsyncDisposableStack();
+  const create = (command: (typeof commands)[number]) =>
+    Plane.create(command, nodesOf(options), options, cleanup, { members: 3, isSecure });
+  const groups = await allEnded(
+    Array.from({ length: count }, () => allEnded(commands.map(create))),
+  );
+  const planes = groups.flat();
+  const [busy, peaks] = [trackMachineLoad(), trackPeaks(planes, cleanup)];
+  await Plane.run(planes, duration / WINDOW_SECONDS, options, turn);
+  const busyPercent = busy();
+  await Promise.all(planes.map((plane) => plane.endLoad()));
+  const figures = (plane: Plane): Figure[] => [
+    ...figuresByPeriod(plane.windows, duration),
+    { row: PEAK_MEMORY_ROW, value: peaks.get(plane) ?? Number.NaN },
+  ];
+  const starts = groups.map((group) => group.map(figures));
+  await Promise.all(planes.map((plane) => plane.verify()));
+  return { starts, busyPercent };
 }
 
 export async function compareSteady(options: Options) {
-  const { commands, duration = DURATION_SECONDS } = options;
-  const windows = duration / WINDOW_SECONDS;
+  const { duration = DURATION_SECONDS, starts = STARTS, parallel = 1, isSecure } = options;
   const busyPercents: number[] = [];
+  const measured: Start[] = [];
   const comparison = await repeatStarts("steady", options, async (start) => {
-    await using cleanup = new AsyncDisposableStack();
-    const nodes = nodesOf(options);
-    const planes = await allEnded(commands.map((it) => Plane.create(it, nodes, options, cleanup)));
-    const busyPercent = trackMachineLoad();
-    await Plane.run(planes, windows, options, start);
-    busyPercents.push(busyPercent());
-    await Promise.all(planes.map((plane) => plane.endLoad()));
-    await Promise.all(planes.map((plane) => plane.verify()));
-    return planes.map((plane) => figuresByPeriod(plane.windows, duration));
+    if (start === measured.length) {
+      const batch = await measureStarts(Math.min(parallel, starts - start), start, options);
+      measured.push(...batch.starts);
+      busyPercents.push(batch.busyPercent);
+    }
+    return measured[start] ?? [];
   });
-  const load = `Three members under the load of ${nodesOf(options).toLocaleString("en-US")} nodes`;
+  const members = isSecure ? "Three members with mutual TLS" : "Three members";
+  const load = `${members} under the load of ${nodesOf(options).toLocaleString("en-US")} nodes`;
   const busy = `the CPUs were ${mean(busyPercents).toFixed(0)} % busy`;
   return { comparison, conditions: `${load}, ${periodText(duration)}; ${busy}` };
 }
 
-export function steadySeconds({ starts = STARTS, duration = DURATION_SECONDS, commands }: Options) {
-  return starts * (duration + SETUP_SECONDS_PER_CLUSTER * commands.length);
+export function steadySeconds(options: Options) {
+  const { starts = STARTS, duration = DURATION_SECONDS, parallel = 1, commands } = options;
+  const setup = starts * SETUP_SECONDS_PER_CLUSTER * commands.length;
+  return Math.ceil(starts / parallel) * duration + setup;
 }
 
 export function listSteadyState() {
