@@ -78,16 +78,15 @@ export async function prefixHistory(query: UndoQuery): Promise<PrefixHistory> {
     ((target.kind === "time" || target.revision < oldest) &&
       catalog.bases.some(({ window }) => !isBefore(window, target)));
   if (isArchived) {
-    let isOpen = false;
+    const reading = { isBinding: false };
     try {
       return await withArchive(query.call, async (archive) => {
         undo.warnings.push(...(await archive.open(source)).warnings);
-        isOpen = true;
-        return archivedHistory(undo, archive, source, advice);
+        return archivedHistory(undo, archive, source, advice, reading);
       });
     } catch (error) {
       const isLive = target.kind === "revision" && target.revision >= oldest;
-      if (isOpen || !isLive || !(error instanceof CommandFailure)) throw error;
+      if (reading.isBinding || !isLive || !(error instanceof CommandFailure)) throw error;
       // Earlier releases did not read the archive while the cluster had the history.
       undo.warnings.push(`${NOT_COMPARED}: ${error.message}`);
       return liveHistory(undo, await liveTarget(undo, error.message), advice);
@@ -185,16 +184,20 @@ async function checkUnusedArchive(
   undo.warnings.push(`${problem}, so this undo uses only the cluster's history. ${lost}`);
 }
 
+/** @param reading `isBinding` becomes true once a failure must not lead to the cluster's history instead */
 async function archivedHistory(
   undo: Undo,
   archive: Archive,
   source: ArchiveSource,
   advice: string,
+  reading: { isBinding: boolean },
 ) {
   const { until, range, history, isDeletedOnly, warnings } = undo;
   const targetRevision = archive.revision;
   const atTarget = await relationAt(archive, undo, undo);
+  reading.isBinding = atTarget?.kind === "different";
   const { changes, isUntilOpen } = await archivedChanges(undo, archive);
+  reading.isBinding = true;
   const highest = endOfArchive(source.catalog)?.revision ?? 0;
   const relation =
     atTarget?.kind === "different" ? atTarget : await relationOf(archive, highest, undo, undo);
@@ -212,7 +215,7 @@ async function archivedHistory(
     warnings.push(
       `${separation}.${own} This undo brings back only missing keys, with the archive's values. To list those with other values, use: ${diff}`,
     );
-    if (changes.untilRevision >= archive.revision) changes.untilRevision = Infinity;
+    if (changes.untilRevision > archive.revision) changes.untilRevision = Infinity;
   } else if (isUntilOpen && until !== undefined) {
     const isIdle = archive.revision === undo.current;
     const { kind, reason } = archive.obstacle ?? {};

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { execFileSync } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
+import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
+import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { runCtl } from "../golden/run-ctl.ts";
 import { archivedMember, connected, restored, timeBetweenWrites } from "./archived-member.ts";
 
@@ -171,6 +173,32 @@ test.each([
     expect.stringMatching(/^Warning: .* brings back only missing keys/),
   ]);
   expect(await listed(again.stderr)).toContain("~ /p/base\n");
+});
+
+test("after a restore, --deleted keeps to an --until that is the archive's last revision", async () => {
+  const lost = await archivedMember();
+  const to = await write(lost, "put /p/a good", "put /p/job 1", "put /lock 1");
+  await lost.archived(await write(lost, "del /p/a"));
+  await lost.stop();
+  const member = await restored("--from", lost.directory, "--to=latest", "--mark-compacted");
+  await write(member, "put /lock 2", "del /p/job");
+  const undo = `undo --prefix /p/ --to ${to} --until ${to + 1} --deleted --from ${lost.directory} --yes`;
+  const timeline = /--history (\S+)/.exec((await run(member, undo)).stderr)?.[1];
+  await write(member, `${undo} --timeline ${timeline}`);
+  expect(await member.values("/p/")).toBe("/p/a=good");
+});
+
+test("an undo uses the cluster's history if the rest of the archive does not fit into a temporary file", async () => {
+  const member = await archivedMember();
+  const to = await write(member, "put /p/a good");
+  const large = Array.from({ length: 32 }, (_, at) => `put /large/${at} ${"v".repeat(1_000_000)}`);
+  await member.archived(await write(member, "del /p/a", ...large));
+  const [node = "", program = ""] = etcdxCommand().words;
+  const undo = `ctl undo --prefix /p/ --to ${to} --from ${member.directory} --endpoints ${member.clientUrl} --yes`;
+  const limited = ["--fsize=6000000", node, program, ...undo.split(" ")];
+  const { stderr } = await promisify(execFile)("prlimit", limited);
+  expect(stderr).toContain("could not be compared with the archive");
+  expect(await member.values("/p/")).toBe("/p/a=good");
 });
 
 test.each([
