@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Which servers of a row are compared in which table.
 
-import { type Cells, optionalPartOf, replacePart, rowsOf, table } from "../pages.ts";
+import { type Cells, table } from "../pages.ts";
 import {
   type CaseResult,
   cellsOf,
   formatResults,
-  GROUPS,
   type Group,
   gapToleranceSeconds,
   HEAD,
@@ -16,14 +15,12 @@ import {
   type Observation,
   type Outcome,
   TOLERANCE,
-  worseRowsOf,
 } from "./report.ts";
-import { mergeTable } from "./runs.ts";
 import { updateSummary } from "./summary.ts";
 
 /**
  * `init` is the subject with the flags of `etcdx init`, `redirecting` with `--redirect-clients`, and
- * `early` with `--early-apply`. The `baseline` is never published.
+ * `early` with `--early-apply`.
  */
 export type Role = "subject" | "reference" | "init" | "redirecting" | "early" | "baseline";
 
@@ -48,10 +45,6 @@ function earlyRows({ early = [] }: Results, group: Group): Cells[] {
     const servers = [outcomes.early, outcomes.subject, outcomes.reference];
     return cellsOf({ name, outcomes: servers.filter((each) => each !== undefined) }, group);
   });
-}
-
-function flagSummary(rows: readonly Cells[]): string {
-  return `Worse with the flag than without, beyond the tolerance: ${worseRowsOf(rows)}.`;
 }
 
 /** The rows that have an outcome for each of the roles. */
@@ -115,7 +108,7 @@ export function formatComparisons(results: Results): string {
   return sections.join("\n\n");
 }
 
-/** Puts the results into all tables of the page, and keeps their other rows. */
+/** Puts the comparisons with the reference into the page, and keeps its other rows. The rest is only printed. */
 export function mergeComparisons(
   page: string,
   results: Results,
@@ -124,20 +117,5 @@ export function mergeComparisons(
 ): string {
   let text = mergeResults(page, select(results, "subject", "reference"), order, run);
   text = mergeResults(text, select(results, "init", "reference"), order, run, "init-");
-  const update = (part: string, head: Cells, fresh: readonly Cells[]): void => {
-    if (fresh.length === 0) return;
-    text = replacePart(text, part, (old) => mergeTable(old, head, fresh, order, run));
-  };
-  const updateFlag = (flag: string, groups: readonly Group[], of: (group: Group) => Cells[]) => {
-    for (const group of groups) update(`${flag}-${group}`, HEAD, of(group));
-    const parts = groups.map((group) => `${flag}-${group}`);
-    if (flag === "redirect") parts.push("kubernetes");
-    const rows = parts.flatMap((part) => rowsOf(optionalPartOf(text, part)));
-    if (rows.length > 0) text = replacePart(text, `${flag}-summary`, () => flagSummary(rows));
-  };
-  update("kubernetes", KUBERNETES_HEAD, results.kubernetes.map(kubernetesCells));
-  const redirected = select(results, "redirecting", "subject");
-  updateFlag("redirect", GROUPS, (group) => redirected.map((result) => cellsOf(result, group)));
-  updateFlag("early", EARLY_GROUPS, (group) => earlyRows(results, group));
   return updateSummary(text);
 }

@@ -14,22 +14,7 @@ import { readOptions } from "../options.ts";
 import { partOf, readPage, rowsOf } from "../pages.ts";
 
 const ORDER = ["kill", "pause"];
-const EMPTY_PAGE = [
-  "summary",
-  "healthy",
-  "all",
-  "causes",
-  "init-healthy",
-  "init-all",
-  "redirect-summary",
-  "redirect-healthy",
-  "redirect-all",
-  "kubernetes",
-  "early-summary",
-  "early-faulty",
-  "early-all",
-  "early-healthy",
-]
+const EMPTY_PAGE = ["summary", "healthy", "all", "causes", "init-healthy", "init-all"]
   .map((part) => `<!-- ${part} -->\n<!-- end of ${part} -->\n`)
   .join("text between\n");
 
@@ -160,7 +145,7 @@ test("several runs give medians and the most lost leases, unless one has failed"
   expect(medianOutcome([...runs, failed])).toBe(failed);
 });
 
-test("the flag is compared with the subject, and the baseline is only printed", () => {
+test("the flag and the baseline are compared with the subject, and only printed", () => {
   const outcomes = {
     baseline: outcome({ writeGapMillis: 300 }),
     subject: outcome({ writeGapMillis: 1000 }),
@@ -170,17 +155,16 @@ test("the flag is compared with the subject, and the baseline is only printed", 
   const results = { go: [{ name: "kill", outcomes }], kubernetes: [] };
   const page = mergeComparisons(EMPTY_PAGE, results, ORDER, "here");
   expect(partOf(page, "all")).toContain("| kill | 1.0 / 3.0 |");
-  expect(partOf(page, "redirect-all")).toContain("| kill | **2.0 / 1.0** |");
-  expect(partOf(page, "redirect-summary")).toContain(": `kill`.");
-  expect(page).not.toContain("0.3");
+  expect(page).not.toMatch(/0\.3|2\.0/);
+  expect(formatComparisons(results)).toMatch(/redirect-clients.*\| kill \| \*\*2\.0 \/ 1\.0\*\* /s);
   expect(formatComparisons(results)).toMatch(/baseline.*\| kill \| \*\*1\.0 \/ 0\.3\*\* /s);
 });
 
 test.each([
-  [1, 20, "1.0 / 20.0 / 18.0", "no row"],
-  [1, 30, "1.0 / **30.0** / 18.0", "no row"],
-  [31, 20, "**31.0** / 20.0 / 18.0", "`kill`"],
-])("kube-apiserver's failures of %i and %i give the cell %s", (flagged, plain, cell, worse) => {
+  [1, 20, "1.0 / 20.0 / 18.0"],
+  [1, 30, "1.0 / **30.0** / 18.0"],
+  [31, 20, "**31.0** / 20.0 / 18.0"],
+])("kube-apiserver's failures of %i and %i give the cell %s", (flagged, plain, cell) => {
   const rest = {
     evidence: "",
     busyPercent: 0,
@@ -190,14 +174,8 @@ test.each([
   };
   const seen = (failedPercent: number) => ({ ...rest, kind: "measured", failedPercent }) as const;
   const outcomes = { redirecting: seen(flagged), subject: seen(plain), reference: seen(18) };
-  const page = mergeComparisons(
-    EMPTY_PAGE,
-    { go: [], kubernetes: [{ name: "kill", outcomes }] },
-    ORDER,
-    "here",
-  );
-  expect(partOf(page, "kubernetes")).toContain(`| kill | ${cell} | 0.5 / 0.5 / 0.5 |`);
-  expect(partOf(page, "redirect-summary")).toContain(`: ${worse}.`);
+  const output = formatComparisons({ go: [], kubernetes: [{ name: "kill", outcomes }] });
+  expect(output).toContain(`| kill | ${cell} | 0.5 / 0.5 / 0.5 |`);
 });
 
 test.each([
@@ -243,8 +221,7 @@ test("a row is worse with --early-apply if only the faulty member's client fares
   };
   const outcomes = { early: seen(30), subject: seen(5), reference: seen(50) };
   const results = { go: [], kubernetes: [], early: [{ name: "kill", outcomes }] };
-  const page = mergeComparisons(EMPTY_PAGE, results, ORDER, "here");
-  expect(partOf(page, "early-faulty")).toContain("| **30.0 / 5.0 / 50.0** |");
-  expect(partOf(page, "early-all")).toContain("| 0.0 / 0.0 / 0.0 |");
-  expect(partOf(page, "early-summary")).toContain(": `kill`.");
+  const [, faulty, all] = formatComparisons(results).split("Clients of ");
+  expect(faulty).toContain("| **30.0 / 5.0 / 50.0** |");
+  expect(all).toContain("| 0.0 / 0.0 / 0.0 |");
 });
