@@ -25,6 +25,8 @@ import { STEADY_ROWS } from "./steady-state.ts";
 import { VERSION_PATTERN } from "./version.ts";
 
 const SAME = "about the same";
+/** Single measurements within this factor count as the same. */
+const SINGLE_TOLERANCE = 1.25;
 
 /** One server's figure, and how it compares with etcd's. */
 interface Judged {
@@ -80,21 +82,41 @@ const numberOf = (cell = "") => Number.parseFloat(cell.replace(/[*,]/g, ""));
 const unique = (texts: readonly string[]) => [...new Set(texts)];
 const listOf = (texts: readonly string[]) => new Intl.ListFormat("en-GB").format(texts);
 
+/** The cell that is worse than etcd's by the largest factor, unless `FAULTS` has it. */
+function worstFault(...parts: readonly string[]): (readonly [string, string, string])[] {
+  const worse = parts.flatMap(faultRows).flatMap((cells) =>
+    HEAD.flatMap((heading, column) => {
+      const [own, etcd] = valuesOf(cells[column]);
+      const isWorse = cellVerdict(cells, column) === "worse";
+      return isWorse ? { name: cells[0] ?? "", heading, factor: (own + 1) / (etcd + 1) } : [];
+    }),
+  );
+  const [worst] = worse.toSorted((a, b) => b.factor - a.factor);
+  if (worst === undefined) return [];
+  const { name, heading } = worst;
+  if (FAULTS.some(([, row, column]) => row === name && column === heading)) return [];
+  return [
+    [`The worst result under a fault, \`${name}\`: ${heading.split(", ")[0]}`, name, heading],
+  ];
+}
+
 function faultSource(page: string): Source {
   const [part, initPart] = [optionalPartOf(page, "all"), optionalPartOf(page, "init-all")];
-  const rows = FAULTS.flatMap(([title, name, heading]): Row[] => {
-    const column = HEAD.indexOf(heading);
-    const find = (text: string) => faultRows(text).find(([first]) => first === name);
-    const text = (cells: Cells, server: 0 | 1) =>
-      `${valuesOf(cells[column])[server].toLocaleString("en-US")} ${heading.split(", ")[1]}`;
-    const judged = (cells: Cells): Judged => {
-      const verdict = cellVerdict(cells, column);
-      return { text: text(cells, 0), verdict: verdict === "equal" ? SAME : verdict };
-    };
-    const [own, init] = [find(part), find(initPart)];
-    if (own === undefined) return [];
-    return [{ title, etcd: text(own, 1), own: judged(own), withInit: init && judged(init) }];
-  });
+  const rows = [...FAULTS, ...worstFault(part, initPart)].flatMap(
+    ([title, name, heading]): Row[] => {
+      const column = HEAD.indexOf(heading);
+      const find = (text: string) => faultRows(text).find(([first]) => first === name);
+      const text = (cells: Cells, server: 0 | 1) =>
+        `${valuesOf(cells[column])[server].toLocaleString("en-US")} ${heading.split(", ")[1] ?? ""}`.trim();
+      const judged = (cells: Cells): Judged => {
+        const verdict = cellVerdict(cells, column);
+        return { text: text(cells, 0), verdict: verdict === "equal" ? SAME : verdict };
+      };
+      const [own, init] = [find(part), find(initPart)];
+      if (own === undefined) return [];
+      return [{ title, etcd: text(own, 1), own: judged(own), withInit: init && judged(init) }];
+    },
+  );
   const caption = rowsOf(part).map(([name = ""]) => runOf(part, name));
   return { name: "faults", caption: caption.join("\n"), rows };
 }
@@ -108,13 +130,17 @@ function faultCounts(page: string): string[] {
   };
   const [own, init] = [counts("all"), counts("init-all")];
   if (own === undefined) return [];
-  return [`Clients fare ${own}.${init ? ` With the flags of \`init\`, they fare ${init}.` : ""}`];
+  return [
+    `Clients that have all endpoints fare ${own}.${init ? ` With the flags of \`init\`, they fare ${init}.` : ""}`,
+  ];
 }
 
 /** `ratioCell` is empty for a single measurement, whose values then decide. */
 function verdictOf(ratio: number, ratioCell: string, isHigherBetter: boolean): string {
-  if (ratioCell.endsWith(NOT_KNOWN)) return NOT_KNOWN;
-  if (ratioCell === "" ? ratio === 1 : !ratioCell.startsWith("**")) return SAME;
+  if (ratioCell.endsWith(NOT_KNOWN) || Number.isNaN(ratio)) return NOT_KNOWN;
+  const tolerance = ratioCell === "" ? SINGLE_TOLERANCE : 1;
+  const isNear = Math.max(ratio, 1 / ratio) <= tolerance;
+  if (isNear || !(ratioCell === "" || ratioCell.startsWith("**"))) return SAME;
   return ratio > 1 === isHigherBetter ? "better" : "worse";
 }
 
@@ -128,8 +154,10 @@ function measuredRow(text: string, name: string, title: string, unit: string): R
     head[at]?.startsWith("ratio"),
   );
   const judged = (column: number, ratioCell = ""): Judged => {
-    const ratio = numberOf(ratioCell) || numberOf(cells[column]) / numberOf(cells[etcd]);
+    const [value, reference] = [numberOf(cells[column]), numberOf(cells[etcd])];
+    const ratio = numberOf(ratioCell) || (value === reference ? 1 : value / reference);
     const verdict = verdictOf(ratio, ratioCell, unit.endsWith("/s"));
+    if (cells[column] === "" && Number.isNaN(ratio)) return { text: "no result", verdict };
     if (cells[column] === "") return { text: `${Math.round(ratio * 100)} %`, verdict };
     return { text: `${cells[column]} ${unit}`.trim(), verdict };
   };

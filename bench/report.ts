@@ -42,9 +42,9 @@ export function among({ names, starts }: Comparison, isShown: (at: number) => bo
   return { names: shown(names), starts: starts.map(shown) };
 }
 
-function valueCell(values: readonly number[]): string {
-  // Geometric, so that the ratio of two cells is the row's ratio. Counts may be zero.
-  const value = values.includes(0) ? mean(values) : geometricMean(values);
+function valueCell(row: string, values: readonly number[]): string {
+  // Geometric, so that the ratio of two cells is the row's ratio. That would hide one start with many failures.
+  const value = values.includes(0) || row.includes("failed") ? mean(values) : geometricMean(values);
   return Number.isNaN(value) ? "" : value.toLocaleString("en-US", { maximumSignificantDigits: 3 });
 }
 
@@ -72,7 +72,12 @@ export function ratioPairs({ names, starts }: Comparison): (readonly [number, nu
 export function cellsOf(comparison: Comparison, row: string): Cells {
   const { names, starts } = comparison;
   return [
-    ...names.map((_, at) => valueCell(starts.map((start) => valueIn(start, at, row)))),
+    ...names.map((_, at) =>
+      valueCell(
+        row,
+        starts.map((start) => valueIn(start, at, row)),
+      ),
+    ),
     ...ratioPairs(comparison).map(([own, other]) =>
       ratioCell(starts.map((start) => valueIn(start, own, row) / valueIn(start, other, row))),
     ),

@@ -6,15 +6,14 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { TestCluster } from "../test/support/harness/cluster.ts";
-import { processCpuMicros } from "../test/support/harness/process-cpu.ts";
 import type { ServerCommand } from "../test/support/harness/server-command.ts";
 import { startGoLoad } from "./cluster/go-load.ts";
 import { connectionFlags, issueCertificate } from "./cluster/security.ts";
+import { memberMegabytes, usageOf } from "./day/usage.ts";
 import type { LineProcess } from "./line-process.ts";
 import type { Options } from "./options.ts";
-import { anonymousMegabytes } from "./process-memory.ts";
 import { newDirectory } from "./starts.ts";
-import { balancedOrder, median, sum } from "./statistics.ts";
+import { balancedOrder, mean, sum } from "./statistics.ts";
 
 export const WINDOW_SECONDS = 10;
 /** Requests that a list has delayed end within this time after it. */
@@ -103,7 +102,7 @@ export class Plane {
         failures: sum(own.map((take) => take.failures)),
         listNanos: lists[at] ?? Number.NaN,
         writesInList: own[at + 1]?.writes ?? [],
-        megabytes: median(plane.pids.map(anonymousMegabytes)),
+        megabytes: mean(plane.pids.map(memberMegabytes)),
         cpuMicros: plane.#cpuMicros() - (cpuBefore[at] ?? 0),
         millis: performance.now() - beginMs,
       });
@@ -128,6 +127,6 @@ export class Plane {
   }
 
   #cpuMicros(): number {
-    return sum(this.pids.map(processCpuMicros));
+    return usageOf(this.pids, undefined).cpuMicros;
   }
 }

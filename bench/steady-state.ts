@@ -76,7 +76,10 @@ export function figuresByPeriod(windows: readonly Window[], duration: number): F
   const first = figuresOf(windows.slice(0, firstAfter(MINUTE_SECONDS)))
     .filter(({ row }) => FIRST_MINUTE_ROWS.includes(row))
     .map(({ row, value }) => ({ row: FIRST_MINUTE + row, value }));
-  return [...figuresOf(windows.slice(firstAfter(judgedFromSecond(duration)))), ...first];
+  const judged = figuresOf(windows.slice(firstAfter(judgedFromSecond(duration))));
+  // No failure may fall between the two periods.
+  const failed = sum(windows.slice(firstAfter(MINUTE_SECONDS)).map((window) => window.failures));
+  return [...judged.map((it) => (it.row === failures ? { ...it, value: failed } : it)), ...first];
 }
 
 /** The period of the rows that are not those of the first minute. */

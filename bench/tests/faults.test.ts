@@ -134,6 +134,16 @@ test("the flags of init are compared with etcd, in the page and in the README", 
   );
 });
 
+test("the README has the worst result, whichever fault and column that is", () => {
+  const row = (name: string, seen: Parameters<typeof outcome>[0]) => ({
+    name,
+    outcomes: { subject: outcome(seen), reference: outcome() },
+  });
+  const go = [row("kill", { writeGapMillis: 900 }), row("pause", { leasesLost: 7 })];
+  const page = mergeComparisons(EMPTY_PAGE, { go, kubernetes: [] }, ORDER, "");
+  expect(headline("", page)).toContain("`pause`: leases lost | 0 | 7 | worse |");
+});
+
 test("several runs give medians and the most lost leases, unless one has failed", () => {
   const runs = [
     outcome({ leasesLost: 5, elections: 1 }),

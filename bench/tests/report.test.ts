@@ -12,6 +12,7 @@ import { partOf, readPage, replacePart, rowsOf, VERSION, VERSION_AND_MACHINE } f
 import {
   type Comparison,
   caption,
+  cellsOf,
   comparisonTable,
   prefixTable,
   ratioCell,
@@ -147,6 +148,27 @@ test("the README says which of its rows are of which version and machine", () =>
   const page = pageWithCurve().replace(VERSION_AND_MACHINE, "etcdx 0.1.0 on 2 × Z80, Node 1.0.0");
   expect(headline(page, "")).toContain(`etcdx 0.1.0 (nodes); ${VERSION} (full load), beside`);
   expect(headline(page, "")).toContain("2 × Z80");
+});
+
+test.each([
+  ["0 | 0", "0 | 0 | about the same"],
+  ["995 | 1,000", "1,000 | 995 | about the same"],
+  ["10 | 20", "20 | 10 | **better**"],
+  [" | 20", "20 | no result | not known"],
+])("a single measurement of %s gives the README's cells %s", (measured, cells) => {
+  const table = `|  | etcdx | etcd 3.7.5 |\n| --- | --: | --: |\n| until it has caught up, ms | ${measured} |`;
+  const page = replacePart(
+    "<!-- scenarios: not measured -->",
+    "scenarios",
+    () => `### follower-restart\n\n${table}`,
+  );
+  expect(headline(page, "").replaceAll(" ms", "")).toContain(`| ${cells} |`);
+});
+
+test("one start with many failed requests is not averaged away", () => {
+  const row = "failed requests";
+  const starts = [1, 1, 1000].map((value) => [[{ row, value }]]);
+  expect(cellsOf({ names: ["etcdx"], starts }, row)).toEqual(["334"]);
 });
 
 test.each(["7 | 0", "0 | 7"])("the README shows the failed requests %s", (cells) => {
