@@ -4,6 +4,7 @@ import {
   KVService,
   type RequestOp,
   RangeRequest_SortTarget as SortTarget,
+  type WatchResponse,
 } from "../../api/gen/etcdserverpb.ts";
 import type { Event, KeyValue } from "../../api/gen/mvccpb.ts";
 import type { Init } from "../../api/message-codec.ts";
@@ -16,6 +17,14 @@ import type { ClusterHistory } from "../keys/cluster-history.ts";
 const PAGE_KEYS = 1000;
 /** Each round may download a snapshot. A destination that is slower than the source never catches up. */
 const CATCH_UP_ROUNDS_MAX = 3;
+
+type Watch = AsyncGenerator<WatchResponse>;
+
+/** The destination has the changes up to `reached`. `watch` has all later ones, and may repeat some. */
+interface Position {
+  readonly reached: number;
+  readonly watch?: Watch | undefined;
+}
 
 export interface MirrorOptions {
   readonly source: Client;
@@ -50,14 +59,15 @@ export class Mirror {
   async run(): Promise<string | undefined> {
     const { revision } = this.#options;
     const reached = revision > 1 ? revision - 1 : await this.#copy();
-    return this.#follow((await this.#catchUp(reached)) + 1);
+    return this.#follow(await this.#catchUp(reached));
   }
 
-  /** Repeats the changes after a revision until a watch is harmless. Returns the revision that it has reached. */
-  async #catchUp(after: number): Promise<number> {
+  /** Repeats the changes after a revision until a watch is harmless. */
+  async #catchUp(after: number): Promise<Position> {
     const { history, prefix, source } = this.#options;
     const range = prefixRange(prefix);
     let reached = after;
+    let watch: Watch | undefined;
     for (let round = 0; history !== undefined; round++) {
       // Like a watch, this waits for the source, and needs no quorum.
       const request = { key: range.key, serializable: true, countOnly: true };
@@ -66,7 +76,7 @@ export class Mirror {
       if (await history.mayWatch(reached, current)) break;
       const oldest = await history.oldest(range.key);
       // The watch reports a compaction. It can start at the compacted revision, which a snapshot may lack.
-      if (oldest > reached + 1) break;
+      if (oldest > (watch === undefined ? reached + 1 : reached)) break;
       if (oldest > reached || round === CATCH_UP_ROUNDS_MAX) {
         const cause =
           oldest > reached ? "--rev is the compacted revision" : "the destination is too slow";
@@ -74,6 +84,10 @@ export class Mirror {
         break;
       }
       try {
+        await watch?.return(undefined);
+        // An open watch outlasts a compaction during the replay. It has begun once it has responded.
+        watch = this.#watch(current);
+        if ((await watch.next()).value?.canceled !== false) return this.#without(watch, reached);
         for await (const events of history.changes(range, reached)) {
           await this.#repeat(events.map(({ kv, isDeleted }) => ({ kv, type: isDeleted ? 1 : 0 })));
           reached = events.at(-1)?.kv.modRevision ?? reached;
@@ -82,11 +96,22 @@ export class Mirror {
         if (error instanceof DestinationFailure) throw error.cause;
         if (!(error instanceof RpcError)) throw error;
         history.announceWatch(current - reached, `a read has failed: ${error.details}`);
-        break;
+        return this.#without(watch, reached);
       }
       reached = Math.max(reached, current);
     }
-    return reached;
+    return { reached, watch };
+  }
+
+  async #without(watch: Watch | undefined, reached: number): Promise<Position> {
+    await watch?.return(undefined);
+    return { reached };
+  }
+
+  #watch(after: number): Watch {
+    const { source, prefix } = this.#options;
+    const createRequest = { ...prefixRange(prefix), startRevision: after + 1 };
+    return new WatchStream(source, { createRequest })[Symbol.asyncIterator]();
   }
 
   /** Copies the existing keys, page by page, at one revision, which it returns. */
@@ -118,14 +143,12 @@ export class Mirror {
     return encodeText(decodeBytes(key).replace(prefix, () => destinationPrefix));
   }
 
-  async #follow(startRevision: number): Promise<string | undefined> {
-    const { source, prefix } = this.#options;
-    const createRequest = { ...prefixRange(prefix), startRevision };
+  async #follow({ reached, watch = this.#watch(reached) }: Position): Promise<string | undefined> {
     try {
-      for await (const response of new WatchStream(source, { createRequest })) {
+      for await (const response of watch) {
         if (response.compactRevision !== 0) return rpcErrors.compacted.message;
         if (response.canceled) return undefined;
-        await this.#repeat(response.events);
+        await this.#repeat(response.events.filter(({ kv }) => (kv?.modRevision ?? 0) > reached));
       }
     } catch (error) {
       if (error instanceof DestinationFailure) throw error.cause;

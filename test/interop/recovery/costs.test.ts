@@ -136,6 +136,36 @@ test("make-mirror repeats a long backlog without a watch, and then follows", LON
   expect(await sent()).toBe(1);
 });
 
+test(
+  "make-mirror outlasts a compaction during its replay, and repeats no change twice",
+  LONG,
+  async () => {
+    const { observed, endpoint, run, old } = await longHistory(ETCD);
+    const destination = await TestCluster.start([ETCD], tempDir(), FAST);
+    onTestFinished(() => destination.dispose());
+    const flags = ["--prefix=/app/", `--rev=${old}`, `--endpoints=${endpoint}`];
+    start("ctl", "make-mirror", ...flags, ...destination.endpoints);
+    const versionOf = async (key: string) => {
+      const request = { key: Buffer.from(key) };
+      const { kvs } = await destination.ask(0, (client) => client.unary(KVService.range, request));
+      return kvs[0]?.version;
+    };
+    await expect.poll(() => versionOf("/app/old"), POLL).toBe(2);
+    // The replay now waits for the destination.
+    await destination.processes[0]?.pause();
+    await observed.put("/app/old", "third");
+    await observed.put("/other", "1");
+    await run(`ctl compaction ${await observed.put("/other", "2")}`);
+    destination.processes[0]?.resume();
+    await observed.put("/app/last", "1");
+    await expect.poll(() => versionOf("/app/last"), { ...POLL, timeout: 300_000 }).toBe(1);
+    expect([await versionOf("/app/old"), await versionOf("/app/status/0")]).toEqual([
+      3,
+      PUTS / KEYS,
+    ]);
+  },
+);
+
 test("make-mirror --rev copies from a member that has lost its quorum", async () => {
   const source = await TestCluster.start([ETCD, ETCD], tempDir(), FAST);
   const destination = await TestCluster.start([ETCD], tempDir(), FAST);
