@@ -147,11 +147,13 @@ export class ClusterHistory {
       yield ofKey.events;
       return ofKey.current;
     }
-    const { client, patienceMs, progress } = this.#reading;
+    const { client, patienceMs, progress, warn } = this.#reading;
     const { memberSnapshot } = await import("./member-snapshot.ts");
     const { SnapshotEvents } = await import("../../offline/database/snapshot-events.ts");
     const report = (done: number, total: number) => progress?.update(done, total);
-    const file = await memberSnapshot(client, patienceMs, report).finally(() => progress?.finish());
+    const file = await memberSnapshot(client, patienceMs, report, warn).finally(() =>
+      progress?.finish(),
+    );
     if (typeof file === "string") return file;
     try {
       const snapshot = new SnapshotEvents(file);

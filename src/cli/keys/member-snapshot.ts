@@ -15,6 +15,8 @@ import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 
 /** The temporary directory may be on the member's own volume, which must not fill up. */
 const FREE_SPACE_FACTOR = 2;
+/** A smaller snapshot ends before a defragmentation that waits for it makes requests time out. */
+const WARNED_BYTES_MIN = 32 * 1024 * 1024;
 
 /**
  * Downloads a snapshot into a file without a name, which vanishes however the command ends.
@@ -24,6 +26,7 @@ export async function memberSnapshot(
   client: Client,
   patienceMs: number,
   report: (done: number, total: number) => void,
+  warn: (text: string) => void,
 ): Promise<DiskFile | string> {
   const [disk, directory] = [new NodeDisk(), tmpdir()];
   let file: DiskFile | undefined;
@@ -42,6 +45,10 @@ export async function memberSnapshot(
       file.close();
       return `${directory} has less than ${siBytes(FREE_SPACE_FACTOR * dbSize)} free; set TMPDIR`;
     }
+    if (dbSize >= WARNED_BYTES_MIN)
+      warn(
+        `this downloads a snapshot of ${siBytes(dbSize)}; do not defragment the member meanwhile, or its requests wait for the download`,
+      );
     deadlineMs = Date.now() + Math.max(snapshotTimeoutMs(dbSize), patienceMs);
     await snapshotStream(
       client,

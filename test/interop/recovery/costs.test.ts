@@ -257,6 +257,9 @@ test(
     onTestFinished(() => client.close());
     await client.call(MaintenanceService.defragment, {}, { deadlineMs: Date.now() + POLL.timeout });
     child.kill("SIGCONT");
-    expect([(await closed)[0], output.stderr]).toEqual([1, expect.stringContaining("was paused")]);
+    expect((await closed)[0]).toBe(1);
+    expect(output.stderr).toMatch(
+      /^Warning: this downloads a snapshot of .* do not defragment.*was paused/s,
+    );
   },
 );
