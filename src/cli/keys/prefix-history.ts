@@ -215,7 +215,13 @@ async function archivedHistory(
     warnings.push(
       `${separation}.${own} This undo brings back only missing keys, with the archive's values. To list those with other values, use: ${diff}`,
     );
-    if (changes.untilRevision > archive.revision) changes.untilRevision = Infinity;
+    if (changes.untilRevision > archive.revision) {
+      changes.untilRevision = Infinity;
+      if (until?.kind !== "latest")
+        warnings.push(
+          `--until is after the archive's last revision, so keys that were deleted later come back too; to leave them deleted, use --until ${archive.revision}`,
+        );
+    }
   } else if (isUntilOpen && until !== undefined) {
     const isIdle = archive.revision === undo.current;
     const { kind, reason } = archive.obstacle ?? {};

@@ -184,6 +184,11 @@ test("after a restore, --deleted keeps to an --until that is the archive's last 
   await write(member, "put /lock 2", "del /p/job");
   const undo = `undo --prefix /p/ --to ${to} --until ${to + 1} --deleted --from ${lost.directory} --yes`;
   const timeline = /--history (\S+)/.exec((await run(member, undo)).stderr)?.[1];
+  const later = undo
+    .replace(`--until ${to + 1}`, `--until ${to + 2}`)
+    .replace("--yes", "--dry-run");
+  const { stderr } = await run(member, `${later} --timeline ${timeline}`);
+  expect(stderr).toContain(`to leave them deleted, use --until ${to + 1}\n`);
   await write(member, `${undo} --timeline ${timeline}`);
   expect(await member.values("/p/")).toBe("/p/a=good");
 });
