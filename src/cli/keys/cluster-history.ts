@@ -160,6 +160,8 @@ export class ClusterHistory {
       const { current, compact } = snapshot.revisions;
       if (compact > after) throw compactedMeanwhile(compact);
       if (current <= after) return "the member is behind";
+      if (!(await this.#shows(snapshot.lastPut(), compact)))
+        return "it has other keys than the endpoint, as at a gRPC proxy with a namespace; use a member's URL";
       for (const batch of snapshot.after(after, spanOf(range), withPrevious)) {
         if (batch.length > 0) yield batch;
         await nextTurn();
@@ -168,6 +170,13 @@ export class ClusterHistory {
     } finally {
       file.close();
     }
+  }
+
+  /** Whether the endpoint has a snapshot's put. A proxy adds its namespace to each key, but passes a snapshot on unchanged. */
+  async #shows(put: KeyValue | undefined, compacted: number): Promise<boolean> {
+    if (put === undefined) return true;
+    const { kv } = await this.read(put.key, Math.max(put.modRevision, compacted));
+    return kv?.modRevision === put.modRevision;
   }
 
   /** Ranges show all changes of a key only if it has existed all the time: they cannot find a delete. */

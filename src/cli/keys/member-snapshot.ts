@@ -3,7 +3,7 @@
 import { randomUUID } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ClusterService, MaintenanceService } from "../../api/gen/etcdserverpb.ts";
+import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import { DiskError, type DiskFile } from "../../base/contracts/disk.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
@@ -33,9 +33,6 @@ export async function memberSnapshot(
   let [size, lastPieceMs, pauseMs, deadlineMs] = [0, Date.now(), 0, Infinity];
   try {
     const asking = { deadlineMs: Date.now() + patienceMs, repeatable: true, isOptional: true };
-    // A proxy may add a namespace to each key, but passes a snapshot on unchanged. Its member list has no header.
-    const { header } = await client.call(ClusterService.memberList, {}, asking);
-    if (!header?.clusterId) return "the endpoint is a gRPC proxy; use a member's URL";
     const { dbSize } = await client.call(MaintenanceService.status, {}, asking);
     const path = join(directory, `etcdx-history-${randomUUID()}`);
     file = disk.open(path, "create-exclusive", FILE_MODE);

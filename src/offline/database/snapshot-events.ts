@@ -24,6 +24,16 @@ export class SnapshotEvents {
     this.revisions = readRevisions(this.#reader);
   }
 
+  /** The pair of the latest put; undefined if the snapshot has none. */
+  lastPut(): KeyValue | undefined {
+    const rows = new KeyRows(this.#reader);
+    for (let more = rows.last(); more; more = rows.previous()) {
+      const pair = rows.isTombstone ? undefined : pairOf(rows);
+      if (pair?.key.length) return pair;
+    }
+    return undefined;
+  }
+
   /**
    * The changes of a span after a revision, in batches of whole revisions, which may be empty.
    * With `withPrevious`, the names of the changed keys are held in memory.

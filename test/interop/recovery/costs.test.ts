@@ -216,8 +216,12 @@ test(
   LONG,
   async () => {
     const { endpoint, deletedAt } = await longHistory(ETCD);
-    for (const server of [ETCD, etcdxCommand()]) {
-      const proxy = await ProxyProcess.start(server, endpoint, ["--namespace=/app"]);
+    // Without an advertised URL, even the member list is the member's own.
+    for (const [server, ...more] of [
+      [ETCD, "--advertise-client-url="],
+      [etcdxCommand()],
+    ] as const) {
+      const proxy = await ProxyProcess.start(server, endpoint, ["--namespace=/app", ...more]);
       onTestFinished(() => proxy.close());
       const flags = [`--endpoints=${proxy.endpoint}`, "--command-timeout=60s"];
       const period = [`--since=${deletedAt - 1}`, `--until=${deletedAt}`];
