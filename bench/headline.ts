@@ -6,7 +6,7 @@ import { MEDIAN_ROW } from "./cluster/main.ts";
 import { readCurve } from "./curve.ts";
 import { HEAD, valuesOf } from "./faults/report.ts";
 import { runOf } from "./faults/runs.ts";
-import { cellVerdict, faultRows, rowVerdict, VERDICTS } from "./faults/summary.ts";
+import { cellVerdict, faultRows, rowVerdict, toleranceOf, VERDICTS } from "./faults/summary.ts";
 import {
   type Cells,
   headRowOf,
@@ -27,6 +27,8 @@ import { VERSION_PATTERN } from "./version.ts";
 const SAME = "about the same";
 /** Single measurements within this factor count as the same. */
 const SINGLE_TOLERANCE = 1.25;
+/** Lost leases have no tolerance. With this value, one of them ranks like ten tolerances of a time. */
+const TOLERANCE_MIN = 0.1;
 
 /** One server's figure, and how it compares with etcd's. */
 interface Judged {
@@ -50,7 +52,7 @@ interface Source {
 
 /** The title, the row and the column of the fault comparison, and the unit. */
 const FAULTS = [
-  ["The leader crashes: pause in writes", "kill-leader", "write gap, s"],
+  ["The leader's process crashes: pause in writes", "kill-leader", "write gap, s"],
   ["The leader's WAL disk stalls: failed requests", "stalled-wal-leader", "failed, %"],
   ["The leader's data disk stalls: failed requests", "stalled-store-leader", "failed, %"],
   ["The leader is partitioned: failed requests", "partition-leader", "failed, %"],
@@ -82,13 +84,14 @@ const numberOf = (cell = "") => Number.parseFloat(cell.replace(/[*,]/g, ""));
 const unique = (texts: readonly string[]) => [...new Set(texts)];
 const listOf = (texts: readonly string[]) => new Intl.ListFormat("en-GB").format(texts);
 
-/** The cell that is worse than etcd's by the largest factor, unless `FAULTS` has it. */
+/** The cell that exceeds etcd's by the most tolerances, unless `FAULTS` has it. */
 function worstFault(...parts: readonly string[]): (readonly [string, string, string])[] {
   const worse = parts.flatMap(faultRows).flatMap((cells) =>
     HEAD.flatMap((heading, column) => {
       const [own, etcd] = valuesOf(cells[column]);
       const isWorse = cellVerdict(cells, column) === "worse";
-      return isWorse ? { name: cells[0] ?? "", heading, factor: (own + 1) / (etcd + 1) } : [];
+      const factor = (own - etcd) / Math.max(toleranceOf(cells, column), TOLERANCE_MIN);
+      return isWorse ? { name: cells[0] ?? "", heading, factor } : [];
     }),
   );
   const [worst] = worse.toSorted((a, b) => b.factor - a.factor);
@@ -162,10 +165,11 @@ function measuredRow(text: string, name: string, title: string, unit: string): R
     return { text: `${cells[column]} ${unit}`.trim(), verdict };
   };
   const init = head.indexOf(INIT_NAME);
+  const withoutValue = name === MEDIAN_ROW ? "100 %" : "no result";
   return [
     {
       title,
-      etcd: cells[etcd] === "" ? "100 %" : `${cells[etcd]} ${unit}`.trim(),
+      etcd: cells[etcd] === "" ? withoutValue : `${cells[etcd]} ${unit}`.trim(),
       own: judged(1, cells[ratioColumn]),
       withInit: init === -1 ? undefined : judged(init, cells[initRatioColumn]),
     },

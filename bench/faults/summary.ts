@@ -22,7 +22,7 @@ const NO_FAULT = "none";
 const LEASES_COLUMN = HEAD.indexOf("leases lost");
 const GROUP_TITLES = { healthy: "clients of healthy members", all: "clients with all endpoints" };
 
-function toleranceOf(cells: Cells, column: number): number {
+export function toleranceOf(cells: Cells, column: number): number {
   const gap = gapToleranceSeconds(valuesOf(cells.at(-1)).every((elections) => elections > 0));
   const { failedPercent, elections } = TOLERANCE;
   return [0, gap, gap, gap, gap * 1000, failedPercent, 0, elections][column] ?? 0;
