@@ -9,8 +9,8 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
-import { GrpcCode } from "../../api/rpc-errors.ts";
-import { type Client, RpcError, WATCH_BACKLOG_MAX } from "../../client/index.ts";
+import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
+import { type Client, isRpcError, RpcError, WATCH_BACKLOG_MAX } from "../../client/index.ts";
 import type { KeyEvent } from "../../offline/archive/key-event.ts";
 import type { Call } from "../command.ts";
 import { durationMs, type Session } from "../connect.ts";
@@ -175,8 +175,14 @@ export class ClusterHistory {
   /** Whether the endpoint has a snapshot's put. A proxy adds its namespace to each key, but passes a snapshot on unchanged. */
   async #shows(put: KeyValue | undefined, compacted: number): Promise<boolean> {
     if (put === undefined) return true;
-    const { kv } = await this.read(put.key, Math.max(put.modRevision, compacted));
-    return kv?.modRevision === put.modRevision;
+    try {
+      const { kv } = await this.read(put.key, Math.max(put.modRevision, compacted));
+      return kv?.modRevision === put.modRevision;
+    } catch (error) {
+      if (!isRpcError(error, rpcErrors.compacted)) throw error;
+      // A compaction during the download leaves the snapshot complete.
+      return (await this.read(put.key)).kv?.createRevision === put.createRevision;
+    }
   }
 
   /** Ranges show all changes of a key only if it has existed all the time: they cannot find a delete. */

@@ -24,14 +24,19 @@ export class SnapshotEvents {
     this.revisions = readRevisions(this.#reader);
   }
 
-  /** The pair of the latest put; undefined if the snapshot has none. */
+  /**
+   * The longest key of the latest revision with a put; undefined if the snapshot has none. That revision
+   * cannot also have written this key in a namespace.
+   */
   lastPut(): KeyValue | undefined {
     const rows = new KeyRows(this.#reader);
+    let longest: KeyValue | undefined;
     for (let more = rows.last(); more; more = rows.previous()) {
+      if (longest !== undefined && rows.main < longest.modRevision) break;
       const pair = rows.isTombstone ? undefined : pairOf(rows);
-      if (pair?.key.length) return pair;
+      if (pair !== undefined && pair.key.length > (longest?.key.length ?? 0)) longest = pair;
     }
-    return undefined;
+    return longest;
   }
 
   /**

@@ -48,8 +48,10 @@ function start(...words: readonly string[]) {
   const [node = "", program = ""] = etcdxCommand().words;
   const temporary = tempDir();
   const child = spawn(node, [program, ...words], { env: { ...process.env, TMPDIR: temporary } });
-  const output = { stderr: "" };
-  child.stdout.resume();
+  const output = { stdout: "", stderr: "" };
+  child.stdout.on("data", (text) => {
+    output.stdout += text;
+  });
   child.stderr.on("data", (text) => {
     output.stderr += text;
   });
@@ -216,6 +218,13 @@ test(
   LONG,
   async () => {
     const { endpoint, deletedAt } = await longHistory(ETCD);
+    const client = new Client({ endpoints: [endpoint] });
+    onTestFinished(() => client.close());
+    // The last revision has the same key inside and outside the namespace.
+    const success = ["/app/twin", "/twin"].map((key) => ({
+      requestPut: { key: Buffer.from(key) },
+    }));
+    await client.call(KVService.txn, { success });
     // Without an advertised URL, even the member list is the member's own.
     for (const [server, ...more] of [
       [ETCD, "--advertise-client-url="],
@@ -238,6 +247,23 @@ test(
     }
   },
 );
+
+test("a compaction during the download of a snapshot loses none of its history", LONG, async () => {
+  const { observed, endpoint } = await longHistory(ETCD);
+  // More than the windows and the socket buffers hold.
+  await churn(endpoint, { prefix: "/large/", puts: 100, keys: 100, valueBytes: 1_000_000 });
+  const { child, output, closed } = start("ctl", "history", "/app/gone", `--endpoints=${endpoint}`);
+  const snapshots = () =>
+    readMetric(endpoint, "grpc_server_started_total", { grpc_method: "Snapshot" });
+  await expect.poll(snapshots, { ...POLL, interval: 1 }).toBe(1);
+  child.kill("SIGSTOP");
+  const client = new Client({ endpoints: [endpoint] });
+  onTestFinished(() => client.close());
+  await client.call(KVService.compact, { revision: await observed.put("/later", "") });
+  child.kill("SIGCONT");
+  expect((await closed)[0], output.stderr).toBe(0);
+  expect(output.stdout).toContain("kept");
+});
 
 test(
   "a command that is suspended during its snapshot blocks no defragmentation",
