@@ -15,28 +15,27 @@ const PROGRAM = `
   syncBuiltinESMExports();
   const { allowIncrementalCollection, collectIncrementally } = await import(${MODULE});
   const alive = setInterval(() => {}, 1000);
-  const step = async (name) => {
-    await Promise.all([collectIncrementally(), collectIncrementally()]);
+  const step = async (name, isInUse = false) => {
+    await Promise.all([collectIncrementally(isInUse), collectIncrementally(isInUse)]);
     console.log(name, count);
   };
   globalThis.kept = [new Uint8Array(2 ** 25)];
-  await collectIncrementally();
+  await collectIncrementally(true);
   kept.push(new Uint8Array(2 ** 25));
-  await step("embedded");
+  await step("embedded", true);
   allowIncrementalCollection();
   await step("allowed");
   kept.push(new Uint8Array(2 ** 25));
   await step("grown");
   await step("unchanged");
-  kept.push(new Uint8Array(2 ** 20));
-  await step("lean");
+  await step("lean", true);
   kept.push(Array.from({ length: 10 }, () => new Array(2 ** 20).fill(0.5)));
   await step("grown");
   kept.push(new Uint8Array(2 ** 20));
-  await step("large");
+  await step("large", true);
   clearInterval(alive);`;
 
-test("a thread that takes part collects once after each growth, which may be small for a small heap, without a warning", async () => {
+test("a thread that takes part collects once after each growth, and a lean heap of a member in use each time, without a warning", async () => {
   const result = await promisify(execFile)(process.execPath, [
     "--input-type=module",
     "-e",

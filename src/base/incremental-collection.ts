@@ -11,14 +11,10 @@ import { withoutWarnings } from "./without-warnings.ts";
 /** A thread collects after both of these growths. The share keeps collections of a large heap rare. */
 const GROWTH = { bytes: 4 * 1024 * 1024, share: 0.1 };
 /**
- * V8's memory reducer runs after 100 s without a full collection, and discards optimized code. So a heap
- * that it could hardly shrink is collected after this smaller growth, which an idle thread does not reach.
+ * V8's memory reducer runs after 100 s without a full collection, and discards optimized code. So a member
+ * that is in use collects a heap that the reducer could hardly shrink, whether or not it has grown.
  */
-const LEAN = {
-  growthBytes: 512 * 1024,
-  bytesMax: 64 * 1024 * 1024,
-  freeBytesMax: 20 * 1024 * 1024,
-};
+const LEAN = { bytesMax: 64 * 1024 * 1024, freeBytesMax: 24 * 1024 * 1024 };
 
 let channel: BroadcastChannel | undefined;
 /** The least memory since the last collection; undefined during one. */
@@ -38,12 +34,12 @@ function isLean(): boolean {
   return bytes <= LEAN.bytesMax && bytes - oldHeapBytes() <= LEAN.freeBytesMax;
 }
 
-async function collectIfGrown(): Promise<void> {
+async function collectIfDue(isInUse: boolean): Promise<void> {
   if (leastBytes === undefined) return;
   const bytes = oldBytes();
   leastBytes = Math.min(leastBytes, bytes);
-  const growth = isLean() ? LEAN.growthBytes : Math.max(GROWTH.bytes, GROWTH.share * leastBytes);
-  if (bytes - leastBytes < growth) return;
+  const hasGrown = bytes - leastBytes >= Math.max(GROWTH.bytes, GROWTH.share * leastBytes);
+  if (!hasGrown && !(isInUse && isLean())) return;
   leastBytes = undefined;
   await withoutWarnings(() => measureMemory());
   leastBytes = oldBytes();
@@ -52,12 +48,12 @@ async function collectIfGrown(): Promise<void> {
 /** Makes this thread take part in `collectIncrementally`. */
 export function allowIncrementalCollection(): void {
   channel ??= new BroadcastChannel("etcdx incremental collection").unref();
-  channel.onmessage = collectIfGrown;
+  channel.onmessage = ({ data }) => collectIfDue(data === true);
 }
 
-/** Each thread that takes part collects if it has grown. Does nothing unless this thread takes part. */
-export async function collectIncrementally(): Promise<void> {
+/** Each thread that takes part collects if that is due. Does nothing unless this thread takes part. */
+export async function collectIncrementally(isInUse: boolean): Promise<void> {
   if (channel === undefined) return;
-  channel.postMessage(0);
-  await collectIfGrown();
+  channel.postMessage(isInUse);
+  await collectIfDue(isInUse);
 }

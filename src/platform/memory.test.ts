@@ -53,18 +53,24 @@ test("optimized code outlasts collections during which its class has no object",
 });
 
 test("a frozen young generation keeps its size, and another one grows", async () => {
-  const growth = (setup: string) =>
+  const growth = (setup: string, meanwhile = "") =>
     run(`
     import { getHeapSpaceStatistics } from "node:v8";
     const bytes = () => getHeapSpaceStatistics().find((it) => it.space_name === "new_space").space_size;
     memory.setHeapGrowth(100);
     ${setup}
     const kept = [];
-    for (let at = 0; at < 2_000_000; at++) kept[at % 100_000] = { at };
+    for (let at = 0; at < 4_000_000; at++) {
+      kept[at % 100_000] = { at };
+      if (at % 10_000 === 0) { ${meanwhile} }
+    }
     console.log(bytes() / 2 ** 20);
   `);
   expect(await growth("memory.freezeNursery();")).toBeLessThanOrEqual(8);
-  expect(await growth("memory.freezeNursery(); memory.unfreezeNursery();")).toBeGreaterThan(8);
+  expect(await growth("memory.freezeNursery(); memory.adjustNursery(false);")).toBeGreaterThan(16);
+  const light = await growth("memory.freezeNursery();", "memory.adjustNursery(true);");
+  expect(light).toBeGreaterThan(8);
+  expect(light).toBeLessThanOrEqual(16);
 });
 
 test("a function is optimized after a thousand calls, unless a short-lived thread runs", async () => {

@@ -8,8 +8,8 @@ const MIB = 2 ** 20;
 /** `share` is the member's random number, from 0 to 1. */
 function member(share = 0) {
   const state = { nowMs: 0, usedMib: 100, liveMib: 100, requests: 0, steps: [] as string[] };
-  const load = { writtenBytes: 0, trims: 0, incrementalSeconds: [] as number[] };
-  const cpu = { share: 0, ms: 0, measure: 0, changes: [] as Load[] };
+  const load = { writtenBytes: 0, trims: 0, incrementalSeconds: [] as number[], isInUse: false };
+  const cpu = { share: 0, ms: 0, measure: 0, reports: 0, changes: [] as Load[] };
   const faults = { isHeapLarge: false };
   let timer: { readonly dueMs: number; readonly run: () => void } | undefined;
   const after = (ms: number, run: () => void) => {
@@ -22,9 +22,15 @@ function member(share = 0) {
     requests: () => state.requests,
     writtenBytes: () => load.writtenBytes,
     busyMs: () => [0, 1].map((at) => (at === cpu.measure ? cpu.ms : 0)),
-    onLoad: (changed) => cpu.changes.push(changed),
+    onLoad: (reported) => {
+      cpu.reports++;
+      if (reported !== (cpu.changes.at(-1) ?? "medium")) cpu.changes.push(reported);
+    },
     trim: () => load.trims++,
-    collectIncrementally: () => load.incrementalSeconds.push(Math.floor(state.nowMs / 1000)),
+    collectIncrementally: (isInUse) => {
+      load.incrementalSeconds.push(Math.floor(state.nowMs / 1000));
+      load.isInUse = isInUse;
+    },
     random: { intBelow: (bound) => share * bound },
     collect: () => {
       if (faults.isHeapLarge) return false;
@@ -122,7 +128,22 @@ test.for([
   expect(load.incrementalSeconds).toEqual(seconds);
 });
 
-test.each([0, 1])("each change of the busy time %i is reported once", async (measure) => {
+test.for([
+  [0.9, false],
+  [1.1, true],
+] as const)("at %f requests a second, a member is in use: %s", async ([rate, isInUse]) => {
+  const { load, run } = member();
+  await run(45, rate);
+  expect(load).toMatchObject({ incrementalSeconds: [40], isInUse });
+});
+
+test("an unchanged load is reported every five seconds, since the young generation may have changed", async () => {
+  const { cpu, run } = member();
+  await run(22, 5);
+  expect(cpu.reports).toBe(4);
+});
+
+test.each([0, 1])("each change of the busy time %i is reported", async (measure) => {
   const { cpu, run } = member();
   cpu.measure = measure;
   for (const share of [0.9, 0.1, 0.2, 0.5, 1.5]) {

@@ -27,8 +27,11 @@ const TRIM_GAP_MS_MAX = 60_000;
  * V8 begins 10 to 20 s later, so the collections are less than the 100 s apart after which its memory reducer runs.
  */
 const INCREMENTAL_GAP_MS = 40_000;
-/** Above so many requests per second in that time, V8 collects often enough, and more collections only delay reads. */
-const INCREMENTAL_RATE_MAX = 200;
+/**
+ * Requests per second in that time. With fewer, a member is not in use, and its optimized code is worth no collection.
+ * With more, V8 collects often enough, and more collections only delay reads.
+ */
+const INCREMENTAL_RATE = { min: 1, max: 200 };
 /** Below this share of one CPU, a larger young generation would only take memory. Over this time, an ordinary list stays below it. */
 const LIGHT_CPU = { share: 0.3, ms: 5000 };
 /** With so many requests in one period of heavy load, V8 optimizes their path by itself. */
@@ -46,12 +49,12 @@ export interface MemoryReleaseOptions {
   readonly writtenBytes: () => number;
   /** The CPU time of all threads so far, and the main thread's busy time, which includes throttling. */
   readonly busyMs: () => readonly number[];
-  /** The load has changed. At the start it is medium. */
+  /** Called at each change of the load, and every few seconds. At the start it is medium. */
   readonly onLoad: (load: Load) => void;
   /** False if the heap is too large to be collected now. */
   readonly collect: () => boolean;
-  /** Lets each thread whose heap has grown collect in steps. */
-  readonly collectIncrementally: () => void;
+  /** Lets each thread collect in steps, if that is due. */
+  readonly collectIncrementally: (isInUse: boolean) => void;
   /** Returns free memory to the system. */
   readonly trim: () => void;
   readonly clock: Clock;
@@ -78,8 +81,8 @@ export class MemoryRelease {
   /** The least memory since the last trim. */
   #afterTrim = 0;
   #trimmedMs: number;
-  /** When threads may collect next, unless the requests so far exceed that number by then. */
-  #incremental: { readonly atMs: number; readonly requestsMax: number };
+  /** When threads may collect next, and the requests before the time until then. */
+  #incremental: { readonly atMs: number; readonly gapMs: number; readonly requests: number };
 
   constructor(options: MemoryReleaseOptions) {
     this.#options = options;
@@ -117,17 +120,18 @@ export class MemoryRelease {
     if (nowMs < this.#pausedUntilMs) return;
     if (isNearLimit && hasGrown && this.#collect()) return;
     if (!isHeavy) this.#trim(nowMs, used);
-    const { atMs, requestsMax } = this.#incremental;
+    const { atMs, gapMs, requests } = this.#incremental;
     if (nowMs < atMs) return;
     // Also under heavy load, or all members would collect when that ends.
     this.#incremental = this.#nextIncremental(nowMs);
-    if (!isHeavy && this.#requestsSoFar() <= requestsMax) this.#options.collectIncrementally();
+    const rate = (1000 * (this.#incremental.requests - requests)) / gapMs;
+    if (isHeavy || rate > INCREMENTAL_RATE.max) return;
+    this.#options.collectIncrementally(rate >= INCREMENTAL_RATE.min);
   };
 
   #nextIncremental(nowMs: number) {
     const gapMs = INCREMENTAL_GAP_MS + this.#options.random.intBelow(INCREMENTAL_GAP_MS);
-    const requestsMax = this.#requestsSoFar() + (INCREMENTAL_RATE_MAX * gapMs) / 1000;
-    return { atMs: nowMs + gapMs, requestsMax };
+    return { atMs: nowMs + gapMs, gapMs, requests: this.#requestsSoFar() };
   }
 
   #trim(nowMs: number, used: number): void {
@@ -166,7 +170,7 @@ export class MemoryRelease {
     if (!isHeavy) this.#requestsBeforeHeavy = requests;
     let load: Load = isHeavy || this.#cpu.isBusy ? "medium" : "light";
     if (requests - this.#requestsBeforeHeavy >= LASTING_REQUESTS_MIN) load = "lasting";
-    if (load !== this.#load) this.#options.onLoad(load);
+    if (load !== this.#load || this.#cpu !== before) this.#options.onLoad(load);
     this.#load = load;
   }
 
