@@ -22,6 +22,8 @@ import { RevisionTimes } from "./revision-times.ts";
 const DELETE = 1;
 /** The versions of one key that are read with a range each, and held in memory. */
 const VERSIONS = { count: 1000, bytes: 64 << 20 };
+/** The puts of a snapshot that are looked for at the endpoint, with a range each. */
+const COMPARED_PUTS_MAX = 100;
 
 export interface HistoryReading {
   readonly client: Client;
@@ -160,7 +162,7 @@ export class ClusterHistory {
       const { current, compact } = snapshot.revisions;
       if (compact > after) throw compactedMeanwhile(compact);
       if (current <= after) return "the member is behind";
-      if (!(await this.#shows(snapshot.lastPut(), compact)))
+      if (!(await this.#shows(snapshot.latestPuts(), compact)))
         return "it has other keys than the endpoint, as at a gRPC proxy with a namespace; use a member's URL";
       for (const batch of snapshot.after(after, spanOf(range), withPrevious)) {
         if (batch.length > 0) yield batch;
@@ -173,15 +175,26 @@ export class ClusterHistory {
   }
 
   /** Whether the endpoint has a snapshot's put. A proxy adds its namespace to each key, but passes a snapshot on unchanged. */
-  async #shows(put: KeyValue | undefined, compacted: number): Promise<boolean> {
-    if (put === undefined) return true;
+  async #shows(puts: Generator<KeyValue>, compacted: number): Promise<boolean> {
+    const { client } = this.#reading;
+    const has = async ({ key, modRevision }: KeyValue, revision = 0) => {
+      const options = { ...this.#options, repeatable: true, isOptional: true };
+      const { kvs } = await client.call(KVService.range, { key, revision }, options);
+      return kvs[0]?.modRevision === modRevision;
+    };
+    const { value: last, done } = puts.next();
+    if (done) return true;
     try {
-      const { kv } = await this.read(put.key, Math.max(put.modRevision, compacted));
-      return kv?.modRevision === put.modRevision;
+      return await has(last, Math.max(last.modRevision, compacted));
     } catch (error) {
       if (!isRpcError(error, rpcErrors.compacted)) throw error;
-      // A compaction during the download leaves the snapshot complete.
-      return (await this.read(put.key)).kv?.createRevision === put.createRevision;
+      // A compaction during the download leaves the snapshot complete, but only unchanged keys can be compared.
+      let put: KeyValue | undefined = last;
+      for (let count = 0; put !== undefined && count < COMPARED_PUTS_MAX; count++) {
+        if (await has(put)) return true;
+        put = puts.next().value;
+      }
+      throw error;
     }
   }
 

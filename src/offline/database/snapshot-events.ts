@@ -10,6 +10,7 @@ import type { Span } from "../build/archive-cursor.ts";
 
 /** A batch ends after this many rows or bytes, so that the caller can serve its connections. */
 const BATCH = { rows: 5000, bytes: 2 << 20 };
+const ALL_KEYS: Span = { key: new Uint8Array(), end: undefined };
 
 /** The position of a row: its revision, and its place among that revision's changes. */
 type Row = readonly [main: number, sub: number];
@@ -25,18 +26,25 @@ export class SnapshotEvents {
   }
 
   /**
-   * The longest key of the latest revision with a put; undefined if the snapshot has none. That revision
-   * cannot also have written this key in a namespace.
+   * The put with the longest key of each revision, latest first. That revision cannot also have written
+   * this key in a namespace. After the first, puts are omitted if their key has changed since.
    */
-  lastPut(): KeyValue | undefined {
-    const rows = new KeyRows(this.#reader);
-    let longest: KeyValue | undefined;
-    for (let more = rows.last(); more; more = rows.previous()) {
-      if (longest !== undefined && rows.main < longest.modRevision) break;
-      const pair = rows.isTombstone ? undefined : pairOf(rows);
-      if (pair !== undefined && pair.key.length > (longest?.key.length ?? 0)) longest = pair;
+  *latestPuts(): Generator<KeyValue> {
+    const [rows, changed] = [new KeyRows(this.#reader), new Set<string>()];
+    let isFirst = true;
+    for (let more = rows.last(); more; ) {
+      let longest: { readonly pair: KeyValue; readonly hasChanged: boolean } | undefined;
+      for (const { main } = rows; more && rows.main === main; more = rows.previous()) {
+        const name = nameIn(rows, ALL_KEYS);
+        if (name === undefined) continue;
+        if (!rows.isTombstone && name.length > (longest?.pair.key.length ?? 0))
+          longest = { pair: pairOf(rows), hasChanged: changed.has(name) };
+        changed.add(name);
+      }
+      if (longest === undefined || (longest.hasChanged && !isFirst)) continue;
+      isFirst = false;
+      yield longest.pair;
     }
-    return longest;
   }
 
   /**

@@ -252,6 +252,7 @@ test("a compaction during the download of a snapshot loses none of its history",
   const { observed, endpoint } = await longHistory(ETCD);
   // More than the windows and the socket buffers hold.
   await churn(endpoint, { prefix: "/large/", puts: 100, keys: 100, valueBytes: 1_000_000 });
+  await observed.put("/lock", "");
   const { child, output, closed } = start("ctl", "history", "/app/gone", `--endpoints=${endpoint}`);
   const snapshots = () =>
     readMetric(endpoint, "grpc_server_started_total", { grpc_method: "Snapshot" });
@@ -259,10 +260,13 @@ test("a compaction during the download of a snapshot loses none of its history",
   child.kill("SIGSTOP");
   const client = new Client({ endpoints: [endpoint] });
   onTestFinished(() => client.close());
+  // The snapshot's last put is no longer there.
+  await client.call(KVService.deleteRange, { key: Buffer.from("/lock") });
   await client.call(KVService.compact, { revision: await observed.put("/later", "") });
   child.kill("SIGCONT");
   expect((await closed)[0], output.stderr).toBe(0);
   expect(output.stdout).toContain("kept");
+  expect(output.stderr).not.toMatch(/retrying|proxy/);
 });
 
 test(
