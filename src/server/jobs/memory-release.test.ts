@@ -129,9 +129,9 @@ test.for([
 });
 
 test.for([
-  [0.9, false],
-  [1.1, true],
-] as const)("at %f requests a second, a member is in use: %s", async ([rate, isInUse]) => {
+  [9, false],
+  [11, true],
+] as const)("at %i requests a second, a member is in use: %s", async ([rate, isInUse]) => {
   const { load, run } = member();
   await run(45, rate);
   expect(load).toMatchObject({ incrementalSeconds: [40], isInUse });

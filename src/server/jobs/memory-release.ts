@@ -28,10 +28,10 @@ const TRIM_GAP_MS_MAX = 60_000;
  */
 const INCREMENTAL_GAP_MS = 40_000;
 /**
- * Requests per second in that time. With fewer, a member is not in use, and its optimized code is worth no collection.
+ * Requests per second in that time. With fewer, a member is hardly in use, and a collection costs more than its optimized code saves.
  * With more, V8 collects often enough, and more collections only delay reads.
  */
-const INCREMENTAL_RATE = { min: 1, max: 200 };
+const INCREMENTAL_RATE = { min: 10, max: 200 };
 /** Below this share of one CPU, a larger young generation would only take memory. Over this time, an ordinary list stays below it. */
 const LIGHT_CPU = { share: 0.3, ms: 5000 };
 /** With so many requests in one period of heavy load, V8 optimizes their path by itself. */
