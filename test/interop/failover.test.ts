@@ -98,7 +98,10 @@ function elections({ processes }: TestCluster): string {
     .join("\n");
 }
 
-/** A new watch that requires a leader fails in the instant of an election, unless that is an early one. */
+/**
+ * A new watch that requires a leader fails during an election, unless that is an early one which ends within
+ * the election timeout. On an overloaded machine it may not, which the reported pause in writes shows.
+ */
 async function expectNoFailure(cluster: TestCluster, faults: Fault[], flags: string[], voters = 3) {
   const gaps: Record<Fault, number[]> = { kill: [], pause: [], transfer: [] };
   let requests = 0;
@@ -109,8 +112,10 @@ async function expectNoFailure(cluster: TestCluster, faults: Fault[], flags: str
     );
     const more = fault === "kill" ? ["-reconnect"] : [];
     const report = await changeLeader(cluster, fault, users, [...flags, ...more]);
-    expect(report.failures, `${fault}\n${elections(cluster)}`).toEqual({});
-    gaps[fault].push(Math.round(report.gapMillis));
+    const gap = Math.round(report.gapMillis);
+    const details = `${fault}, with a pause in writes of ${gap} ms\n${elections(cluster)}`;
+    expect(report.failures, details).toEqual({});
+    gaps[fault].push(gap);
     requests += report.requests;
   }
   console.log(`${requests} requests; gaps in ms: ${JSON.stringify(gaps)}`);

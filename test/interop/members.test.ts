@@ -171,6 +171,8 @@ test("a replacement that stopped after removing the dead member goes on", {
   await change(cluster, "add", "nobody", "--learner", `--peer-urls=${nobody}`);
   const id = await idText(cluster, 0);
   await cluster.kill(0);
+  // With `--wait=1ms`, an election would end the command before its first step.
+  await cluster.leader();
   const joined = await cluster.announce(ours, {
     change: async (name, url) => {
       const endpoints = cluster.endpoints.slice(1).join();
