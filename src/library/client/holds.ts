@@ -90,8 +90,8 @@ export async function waitInQueue(
  * that error's name, code and other properties, so that callers can test for either.
  */
 function asLoss(error: unknown, { reason }: AbortSignal): unknown {
-  const isWrapper = error instanceof Error && error.name === "AbortError" && error.cause === reason;
-  if (!isWrapper || !(reason instanceof LostError)) return error;
+  const isOfNode = error instanceof Error && "code" in error && error.code === "ABORT_ERR";
+  if (!isOfNode || error.cause !== reason || !(reason instanceof LostError)) return error;
   return Object.assign(new LostError(error.message, { cause: reason }), error, {
     name: error.name,
   });

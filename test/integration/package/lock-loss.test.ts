@@ -49,6 +49,19 @@ describe.each(transports)("on $transport", ({ transport }) => {
     await expect(led).rejects.toMatchObject({ name: "AbortError", code: "ABORT_ERR", cause });
   });
 
+  test("the caller's own AbortError keeps its class", async () => {
+    class Aborted extends Error {
+      override name = "AbortError";
+    }
+    const locked = etcd.lock("own-error", async ({ signal }) => {
+      const aborted = once(signal, "abort");
+      await etcd.deleteAll({ prefix: "own-error/" });
+      await aborted;
+      throw new Aborted("stopped", { cause: signal.reason });
+    });
+    await expect(locked).rejects.toBeInstanceOf(Aborted);
+  });
+
   test("work that blocks the event loop beyond the TTL sees the loss, and so does its caller", async () => {
     const seen: boolean[] = [];
     const locked = etcd.lock("blocked", ({ signal }) => {
