@@ -90,8 +90,10 @@ export async function waitInQueue(
  * that error's name, code and other properties, so that callers can test for either.
  */
 function asLoss(error: unknown, { reason }: AbortSignal): unknown {
-  const isOfNode = error instanceof Error && "code" in error && error.code === "ABORT_ERR";
-  if (!isOfNode || error.cause !== reason || !(reason instanceof LostError)) return error;
+  const isWrapper = error instanceof Error && error.name === "AbortError" && error.cause === reason;
+  if (!isWrapper || !(reason instanceof LostError)) return error;
+  // An error of the caller's own class lacks Node's code.
+  if (!("code" in error) || error.code !== "ABORT_ERR") return error;
   return Object.assign(new LostError(error.message, { cause: reason }), error, {
     name: error.name,
   });
