@@ -73,15 +73,16 @@ test("a frozen young generation keeps its size, and another one grows", async ()
   expect(light).toBeLessThanOrEqual(16);
 });
 
-test("a function is optimized after a thousand calls, unless a short-lived thread runs", async () => {
-  const isOptimized = (setup: string) =>
-    run(
-      `${setup}
+const isOptimized = (setup: string) =>
+  run(
+    `${setup}
       const next = (call) => (call.id * 31 + call.step) % 1009;
       for (let id = 0; id < 2000; id++) Reflect.apply(next, undefined, [{ id, step: 1 }]);
       console.log(new Function("f", "return %ActiveTierIsTurbofan(f)")(next));`,
-      ["--allow-natives-syntax", "--no-concurrent-recompilation", "--no-use-osr"],
-    );
+    ["--allow-natives-syntax", "--no-concurrent-recompilation", "--no-use-osr"],
+  );
+
+test("a function is optimized after a thousand calls, unless a short-lived thread runs", async () => {
   expect(await isOptimized("memory.optimizeEarly();")).toBe(true);
   expect(await isOptimized("")).toBe(false);
 
@@ -93,6 +94,24 @@ test("a function is optimized after a thousand calls, unless a short-lived threa
     await threads[0].stop();`;
   expect(await isOptimized(twoThreads)).toBe(false);
   expect(await isOptimized(`${twoThreads} await threads[1].stop();`)).toBe(true);
+});
+
+test("a brief suspension ends with one timer of a second, which a further one restarts", async () => {
+  const after = (steps: string) =>
+    isOptimized(`import assert from "node:assert";
+      const timers = [];
+      globalThis.setTimeout = (end, delayMs) => {
+        assert.equal(delayMs, 1000);
+        const timer = { end, restarts: 0, unref: () => timer, refresh: () => timer.restarts++ };
+        timers.push(timer);
+        return timer;
+      };
+      const suspend = memory.suspendEarlyOptimizationBriefly;
+      memory.optimizeEarly();
+      ${steps}`);
+  const twice = "suspend(); suspend(); assert.equal(timers[0].restarts, 1); timers[0].end();";
+  expect(await after(twice)).toBe(true);
+  expect(await after(`${twice} suspend();`)).toBe(false);
 });
 
 test("a short-lived thread sets no flag in a program that has not asked for early optimization", async () => {
