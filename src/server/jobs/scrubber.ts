@@ -118,6 +118,8 @@ export class Scrubber {
       if (rewritten.length > 0) repaired(rewritten);
       await work.wrote(clock.monotonicMs() - beganMs);
       if (isDone) return;
+      // A store that is being replaced responds at once. Without a pause, this loop would block the replacement forever.
+      if (pages === 0) await work.pause(PAUSE_MS_MIN);
       await this.#pace(pages * lmdbFormat.PAGE_BYTES);
     }
   }
