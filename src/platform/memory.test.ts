@@ -114,6 +114,12 @@ test("a brief suspension ends with one timer of a second, which a further one re
   expect(await after(`${twice} suspend();`)).toBe(false);
 });
 
+test("a brief suspension does not keep the process alive", async () => {
+  const program = `memory.suspendEarlyOptimizationBriefly();
+    console.log(process.getActiveResourcesInfo().includes("Timeout"));`;
+  expect(await run(program)).toBe(false);
+});
+
 test("a short-lived thread sets no flag in a program that has not asked for early optimization", async () => {
   const program = `import { cachedDataVersionTag } from "node:v8";
     const before = cachedDataVersionTag();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { PutRequest, TxnRequest } from "../../api/gen/etcdserverpb.ts";
+import { TxnRequest } from "../../api/gen/etcdserverpb.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import { entryHasManyOperations, hasManyOperations } from "./many-operations.ts";
 import { type RequestKind, writeRequest } from "./request.ts";
@@ -37,7 +37,7 @@ test.each([
 
 test("other entries and invalid bytes have none", () => {
   const value = TxnRequest.encode({ success: puts(1000) });
-  expect(entryHasManyOperations(entryOf("put", PutRequest.encode({ key, value })))).toBe(false);
+  expect(entryHasManyOperations(entryOf("put", value))).toBe(false);
   expect(entryHasManyOperations(entryOf("txn", value).subarray(0, 9000))).toBe(false);
   expect(hasManyOperations(value.subarray(0, 9001))).toBe(false);
   expect(hasManyOperations(Buffer.alloc(9000, 0xff))).toBe(false);

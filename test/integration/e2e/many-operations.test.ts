@@ -27,6 +27,12 @@ test("a transaction with many operations suspends early optimization, and then i
     expect
       .poll(() => cluster.processes.map(({ log }) => log.match(/(?<=for-maglev=)\d+/g)?.join()))
       .toEqual(counts.map((count) => EARLY + `,${USUAL},${EARLY}`.repeat(count)));
+  const postTxn = (at: number, request: object) =>
+    fetch(`${cluster.processes[at]?.url}/v3/kv/txn`, {
+      method: "POST",
+      body: JSON.stringify(request),
+    });
+  expect((await postTxn(1, {})).status).toBe(200);
   await expectSuspensions(0, 0);
 
   const reads = times((key) => ({ requestRange: { key: Buffer.from(key) } }));
@@ -34,9 +40,7 @@ test("a transaction with many operations suspends early optimization, and then i
   await expectSuspensions(1, 0);
 
   // Only the gateway sees this request, because it is invalid at its end.
-  const body = JSON.stringify({ success: times(() => ({})), failure: 1 });
-  const response = await fetch(`${cluster.processes[0]?.url}/v3/kv/txn`, { method: "POST", body });
-  expect(response.status).toBe(400);
+  expect((await postTxn(0, { success: times(() => ({})), failure: 1 })).status).toBe(400);
   await expectSuspensions(2, 0);
 
   const puts = times((key) => ({ requestPut: { key: Buffer.from(key) } }));
