@@ -13,11 +13,11 @@ export const threads: Readonly<Record<string, string>> = {
   /** Builds directories for the offline program. */
   "build-thread": "src/offline/build/build-thread.ts",
   /** Owns the backup directory. */
-  "backup-process": "src/server/backups/backup-process.ts",
+  "backup-process": "src/recovery/save/backup-process.ts",
   /** Copies the backup directory to a bucket. */
-  "bucket-process": "src/server/backups/bucket-process.ts",
+  "bucket-process": "src/recovery/save/bucket-process.ts",
   /** Downloads a member's snapshot for `etcdx backup`. */
-  "snapshot-thread": "src/recorder/snapshot-thread.ts",
+  "snapshot-thread": "src/recovery/record/snapshot-thread.ts",
   /** Writes the audit log. */
   "audit-process": "src/server/audit/audit-process.ts",
   /** Writes a file of the server log. */

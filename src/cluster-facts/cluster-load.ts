@@ -8,7 +8,7 @@ import {
 } from "../api/gen/etcdx.ts";
 import { GrpcCode } from "../api/rpc-errors.ts";
 import { escapeForScreen } from "../base/terminal-text.ts";
-import { failureText } from "../cli/failures/failure-text.ts";
+import { failureText } from "../client/failure-text.ts";
 import { RpcError } from "../client/index.ts";
 import type { MemberAccess } from "./member-state.ts";
 

@@ -6,7 +6,7 @@ import {
   type StatusResponse,
 } from "../api/gen/etcdserverpb.ts";
 import { REVISIONS_AHEAD } from "../base/revision-key.ts";
-import { failureText } from "../cli/failures/failure-text.ts";
+import { failureText } from "../client/failure-text.ts";
 import { hasLegacyHash, type MetricFacts } from "../core/diagnosis/index.ts";
 import type { MemberAccess } from "./member-state.ts";
 

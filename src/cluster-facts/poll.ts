@@ -10,7 +10,7 @@ import { GrpcCode } from "../api/rpc-errors.ts";
 import { withoutCredentials } from "../base/bucket-url.ts";
 import { escapeForScreen } from "../base/terminal-text.ts";
 import { diagnose } from "../cli/failures/diagnosis.ts";
-import { failureAdvice, failureText, isTimeout } from "../cli/failures/failure-text.ts";
+import { failureAdvice, failureText, isTimeout } from "../client/failure-text.ts";
 import { Client, type ClientOptions, parseEndpoint, RpcError } from "../client/index.ts";
 import type { EndpointFacts } from "../core/diagnosis/index.ts";
 import type { ClusterState } from "./cluster-state.ts";

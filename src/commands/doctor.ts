@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { writeFile } from "node:fs/promises";
+import { prefixRange } from "../base/key-range.ts";
 import { type Call, command } from "../cli/command.ts";
 import { openSession, type Session } from "../cli/connect.ts";
 import { inContext } from "../cli/contexts/suggested-commands.ts";
 import { dataTextOf, pollingFlags } from "../cli/ctl/polling.ts";
 import { badArguments, CommandFailure } from "../cli/failures/exit-code.ts";
-import { failureText } from "../cli/failures/failure-text.ts";
 import { boolFlag, textFlag } from "../cli/flags/flag.ts";
 import { CtlGroup } from "../cli/help/command-groups.ts";
-import { prefixRange } from "../cli/key-range.ts";
 import { largestPrefixes } from "../cli/keys/largest-prefixes.ts";
 import { withKeys } from "../cli/keys/open-keys.ts";
+import { failureText } from "../client/failure-text.ts";
 import type { Facts, Status } from "../doctor/index.ts";
 
 /** The exit codes of a Nagios plugin. */

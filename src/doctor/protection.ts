@@ -9,9 +9,9 @@ import { isBucketUrl, withoutCredentials } from "../base/bucket-url.ts";
 import { clusterOf, latestMeansOthers } from "../core/archive/index.ts";
 import type { Facts, ProtectionFacts } from "../core/diagnosis/index.ts";
 import { recorderPaths } from "../member/index.ts";
-import { type Catalog, readCatalog } from "../offline/archive/catalog.ts";
-import { coverageOf } from "../offline/archive/recorded.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
+import { type Catalog, readCatalog } from "../recovery/read/catalog.ts";
+import { coverageOf } from "../recovery/read/recorded.ts";
 
 /** How long the archive gets to reach the cluster's revision: twice the default `--archive-interval`. */
 const WAIT_MS = 20_000;

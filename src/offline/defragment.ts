@@ -8,9 +8,9 @@ import { join } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
 import { CorruptionError, lmdbFormat } from "../core/backend/index.ts";
 import { systemClock } from "../platform/system-clock.ts";
+import { OfflineError } from "../store-conversion/errors.ts";
 import { rebuildDerivedTables } from "../store-conversion/index.ts";
 import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
-import { OfflineError } from "./errors.ts";
 import { REMEDY_RESTORE } from "./finding.ts";
 import {
   type MemberRequest,

@@ -8,7 +8,7 @@ import { BoltError } from "../core/bolt/index.ts";
 import { EtcdDbError } from "../core/etcd-db/index.ts";
 import { WalError } from "../core/wal/index.ts";
 import { LockHeldError } from "../platform/file-lock.ts";
-import { OfflineError } from "./errors.ts";
+import { OfflineError } from "../store-conversion/errors.ts";
 
 /** Absolute paths with the user's own form of them. */
 export type Spelling = readonly (readonly [path: string, given: string])[];

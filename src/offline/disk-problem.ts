@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { DiskError } from "../base/contracts/disk.ts";
-import { OfflineError } from "./errors.ts";
+import { OfflineError } from "../store-conversion/errors.ts";
 
 /** Runs disk operations; errors of the system become `OfflineError`s. */
 export function attempt<T>(action: () => T): T {

@@ -9,9 +9,9 @@ import { sampleOf } from "../../test/support/harness/thorough.ts";
 import { dataPaths } from "../member/index.ts";
 import { FileLock } from "../platform/file-lock.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
+import { OfflineError } from "../store-conversion/errors.ts";
 import { buildExported } from "./build/export-build.ts";
 import { describeFailure } from "./describe-failure.ts";
-import { OfflineError } from "./errors.ts";
 import { exportMember } from "./export.ts";
 import { restoredMembers, restoreSnapshot } from "./restore.ts";
 

@@ -3,6 +3,7 @@
 // Work on files without a server. Read-only operations never write; errors are `OfflineError`s
 // whose text is printed unchanged.
 
+export { OfflineError } from "../store-conversion/errors.ts";
 export { checkDirectory, type DirectoryCheck } from "./check/check-directory.ts";
 export {
   type BucketsFile,
@@ -16,7 +17,6 @@ export {
 export { databaseHashKv, snapshotStatus } from "./database/database-answers.ts";
 export type { OpenDatabase } from "./database/database-file.ts";
 export { type SnapshotKeys, withSnapshotKeys } from "./database/snapshot-keys.ts";
-export { OfflineError } from "./errors.ts";
 export { Findings, findingPosition } from "./finding.ts";
 export { dumpWal, type WalDumpOutput } from "./wal/dump.ts";
 export type { WalFilter } from "./wal/filter.ts";

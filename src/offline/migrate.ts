@@ -28,7 +28,7 @@ import { BoltReader } from "../core/bolt/index.ts";
 import { editDatabase } from "../core/etcd-db/index.ts";
 import { EntryType } from "../core/raft/index.ts";
 import { lastValidSnapshot, listSegments, readLog } from "../core/wal/index.ts";
-import { OfflineError } from "./errors.ts";
+import { OfflineError } from "../store-conversion/errors.ts";
 import { requireSoundStore } from "./sound-store.ts";
 import { type MemberRequest, type StoppedMember, withStoppedMember } from "./stopped-member.ts";
 

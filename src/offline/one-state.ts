@@ -4,7 +4,7 @@ import { META_KEYS } from "../api/storage-schema.ts";
 import type { Disk } from "../base/contracts/disk.ts";
 import { BoltReader } from "../core/bolt/index.ts";
 import type { DataPaths } from "../member/index.ts";
-import { OfflineError } from "./errors.ts";
+import { OfflineError } from "../store-conversion/errors.ts";
 
 /**
  * Refuses a directory whose store may be outdated because etcd has run on it since. A database in

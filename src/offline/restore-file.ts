@@ -3,10 +3,10 @@
 import { mkdtempSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
+import { OfflineError } from "../store-conversion/errors.ts";
 import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import type { SnapshotJob } from "./build/snapshot-build.ts";
 import { describeFailure, type Spelling } from "./describe-failure.ts";
-import { OfflineError } from "./errors.ts";
 
 /**
  * Writes the state at a point of the archive as a snapshot file. Rejects with an `OfflineError` on

@@ -11,9 +11,9 @@ import { BoltReader, checkBolt } from "../core/bolt/index.ts";
 import { lastValidSnapshot } from "../core/wal/index.ts";
 import { dataPaths } from "../member/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
+import { OfflineError } from "../store-conversion/errors.ts";
 import { type buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import { buildRestored } from "./build/restore-build.ts";
-import { OfflineError } from "./errors.ts";
 import { checkTargets, type RestoreRequest, restoredMembers, restoreSnapshot } from "./restore.ts";
 
 const fixture = readFileSync(

@@ -12,17 +12,17 @@ import {
 } from "../cluster-urls/index.ts";
 import { dataPaths, type InitialMember } from "../member/index.ts";
 import { createHostLookup } from "../platform/host-lookup.ts";
-import type { ArchiveSource } from "./archive/choose-timeline.ts";
+import { isEncryptedFile } from "../recovery/files/index.ts";
+import type { ArchiveSource } from "../recovery/read/choose-timeline.ts";
+import { checkHash, MISSING_HASH } from "../store-conversion/check-hash.ts";
+import { OfflineError } from "../store-conversion/errors.ts";
 import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import type { BuildJob } from "./build/build-thread.ts";
 import type { DirectoryFormat, RestoreNote } from "./build/restore-build.ts";
 import { refuseUsed, storeAt } from "./build/store-database.ts";
 import type { StorageVersion } from "./build/version-edits.ts";
-import { checkHash, MISSING_HASH } from "./check/check-hash.ts";
-import { isEncryptedFile } from "./database/database-file.ts";
 import { rejectEncoded, rejectPipe } from "./database/unsupported-file.ts";
 import { describeFailure, type Spelling } from "./describe-failure.ts";
-import { OfflineError } from "./errors.ts";
 import type { Plan } from "./recover/choose-recovery.ts";
 import { leftIn, UnfinishedDirectory } from "./unfinished-directory.ts";
 

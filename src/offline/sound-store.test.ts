@@ -14,7 +14,7 @@ import { isThorough } from "../../test/support/harness/thorough.ts";
 import { openLmdbBackend } from "../core/backend/index.ts";
 import { MvccStore } from "../core/mvcc/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
-import { OfflineError } from "./errors.ts";
+import { OfflineError } from "../store-conversion/errors.ts";
 import { requireSoundStore } from "./sound-store.ts";
 
 const PAGE_BYTES = 4096;

@@ -5,9 +5,9 @@
 
 import type { Disk } from "../base/contracts/disk.ts";
 import { CorruptionError, readStore } from "../core/backend/index.ts";
-import { OfflineError } from "./errors.ts";
+import { OfflineError } from "../store-conversion/errors.ts";
+import { type ReportProgress, throttleProgress } from "../store-conversion/progress.ts";
 import { MeteredDisk } from "./metered-disk.ts";
-import { type ReportProgress, throttleProgress } from "./progress.ts";
 
 const REMEDY =
   "run `util check` for details, and restore the data directory from a copy or a snapshot, or " +

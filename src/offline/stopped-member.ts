@@ -11,11 +11,11 @@ import {
 import { type DataPaths, dataPaths } from "../member/index.ts";
 import { lockMemberDirectory } from "../platform/data-directory-lock.ts";
 import type { FileLock } from "../platform/file-lock.ts";
+import { OfflineError } from "../store-conversion/errors.ts";
+import type { ReportProgress } from "../store-conversion/progress.ts";
 import { describeFailure, type Spelling } from "./describe-failure.ts";
-import { OfflineError } from "./errors.ts";
 import { remedyFor } from "./finding.ts";
 import { requireOneState } from "./one-state.ts";
-import type { ReportProgress } from "./progress.ts";
 import { requireSoundStore } from "./sound-store.ts";
 
 export interface MemberRequest {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
-import { OfflineError } from "./errors.ts";
+import { OfflineError } from "../store-conversion/errors.ts";
 import { isEmptyOrAbsent } from "./restore.ts";
 import { UnfinishedDirectory } from "./unfinished-directory.ts";
 

@@ -5,7 +5,7 @@ import { type Disk, DiskError } from "../base/contracts/disk.ts";
 import { makeDurableDirectory } from "../base/durable-directory.ts";
 import { DIRECTORY_MODE } from "../base/file-modes.ts";
 import { FileLock, LockHeldError } from "../platform/file-lock.ts";
-import { OfflineError } from "./errors.ts";
+import { OfflineError } from "../store-conversion/errors.ts";
 
 const SUFFIX = ".unfinished";
 /** In the temporary name: suffixes of parts that were already renamed. */

@@ -23,5 +23,6 @@ export {
 export { type ExportEdits, exportRows } from "./export-rows.ts";
 export type { ExportForm } from "./export-thread.ts";
 export { type ImportDependencies, importRows, importStoreRows } from "./import-rows.ts";
+export { EntryReplayer, replayEntries, replayRuns } from "./replay-entries.ts";
 export { StoreExport } from "./store-export.ts";
 export { importInWorker } from "./store-import.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { LeaseService, type LeaseTimeToLiveResponse } from "../api/gen/etcdserverpb.ts";
-import { failureText } from "../cli/failures/failure-text.ts";
+import { failureText } from "../client/failure-text.ts";
 import { type Access, callOptions } from "./access.ts";
 import { ListCursor } from "./list-cursor.ts";
 import { BESIDE_COLUMNS, type Row, row, type Size, sideBySide } from "./row.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ByteText } from "../base/byte-text.ts";
-import { failureText } from "../cli/failures/failure-text.ts";
+import { failureText } from "../client/failure-text.ts";
 import type { Client } from "../client/index.ts";
 import type { ClusterState } from "../cluster-facts/index.ts";
 import type { Change, Power } from "./changes.ts";

@@ -3,8 +3,8 @@
 import { type Permission, Permission_Type } from "../api/gen/authpb.ts";
 import { AuthService } from "../api/gen/etcdserverpb.ts";
 import { equalBytes } from "../base/bytes.ts";
-import { failureText } from "../cli/failures/failure-text.ts";
-import { prefixEnd } from "../cli/key-range.ts";
+import { prefixEnd } from "../base/key-range.ts";
+import { failureText } from "../client/failure-text.ts";
 import { type Access, callOptions } from "./access.ts";
 import { ListCursor } from "./list-cursor.ts";
 import { BESIDE_COLUMNS, emptyRow, type Row, row, type Size, sideBySide } from "./row.ts";

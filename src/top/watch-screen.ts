@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Event, Event_EventType } from "../api/gen/mvccpb.ts";
-import { failureText } from "../cli/failures/failure-text.ts";
-import { prefixEnd } from "../cli/key-range.ts";
+import { prefixEnd } from "../base/key-range.ts";
 import { isSecret, kubernetesObject } from "../cli/values/kubernetes-view.ts";
 import { formsOf, readableLines } from "../cli/values/value-lines.ts";
+import { failureText } from "../client/failure-text.ts";
 import { type Client, statusDetails, WatchStream } from "../client/index.ts";
 import { type Access, ALL_KEYS } from "./access.ts";
 import { valueRows } from "./keys/value-text.ts";

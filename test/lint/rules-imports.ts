@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type BanRule, doors, doorsBelow, type ImportRule } from "./import-rules.ts";
+import { type BanRule, doors, doorsBelow, type ImportRule, openModules } from "./import-rules.ts";
 import { isTestFile, resolveImport, type Violation } from "./source-files.ts";
 import { asNode, findImports, type ParsedFile, type SyntaxNode, walk } from "./syntax.ts";
 
@@ -75,6 +75,7 @@ export function checkBenchImports(files: readonly ParsedFile[]): Violation[] {
 }
 
 function doorOf(target: string): string | undefined {
+  if (openModules.includes(target)) return undefined;
   const words = target.split("/");
   if (words[0] === doorsBelow && words.length > 2) return words.slice(0, 2).join("/");
   return doors.find((folder) => within(folder, target));

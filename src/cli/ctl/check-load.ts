@@ -11,10 +11,10 @@ import type { Init } from "../../api/message-codec.ts";
 import { encodeText } from "../../base/byte-text.ts";
 import { goQuote } from "../../base/go-quote.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
+import { prefixRange } from "../../base/key-range.ts";
 import { Client, RpcError } from "../../client/index.ts";
 import { attemptReporter, type Session, withClient } from "../connect.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
-import { prefixRange } from "../key-range.ts";
 import type { LoadReport } from "../put-load.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 

@@ -11,9 +11,9 @@ import type { Init } from "../../api/message-codec.ts";
 import { type ByteText, encodeText } from "../../base/byte-text.ts";
 import { parseGoInt64 } from "../../base/go-number.ts";
 import { goQuote } from "../../base/go-quote.ts";
+import { fromKeyRange, type KeyRange, prefixRange } from "../../base/key-range.ts";
 import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import type { FlagValues } from "../flags/flag.ts";
-import { fromKeyRange, type KeyRange, prefixRange } from "../key-range.ts";
 
 /** Flags and words of a put, get or del, either a command or a line of a transaction. */
 export interface KvWords {

@@ -2,10 +2,10 @@
 
 import { encodeText } from "../../base/byte-text.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { prefixEnd } from "../../base/key-range.ts";
 import { ZERO_BYTE } from "../../base/prefix-end.ts";
 import type { Call } from "../command.ts";
 import { badArguments } from "../failures/exit-code.ts";
-import { prefixEnd } from "../key-range.ts";
 
 export const NEEDS_NAME = "requires role name as its argument";
 

@@ -2,9 +2,9 @@
 
 import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
+import { failureAdvice } from "../../client/failure-text.ts";
 import { Client, type ClientOptions, RpcError, STALL_CHECK } from "../../client/index.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
-import { failureAdvice } from "../failures/failure-text.ts";
 
 const WAIT_MS = 2000;
 

@@ -4,12 +4,12 @@ import { AuthService, ClusterService, KVService } from "../../api/gen/etcdserver
 import { type ByteText, decodeBytes } from "../../base/byte-text.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { folderCut } from "../../base/folder-sizes.ts";
+import { behind, prefixEnd, prefixRange } from "../../base/key-range.ts";
 import type { CallOptions, Client } from "../../client/index.ts";
 import type { Call } from "../command.ts";
 import { openSession, withClient } from "../connect.ts";
 import { ContextStore } from "../contexts/context-store.ts";
 import { CONTEXT } from "../flags/client-config.ts";
-import { behind, prefixEnd, prefixRange } from "../key-range.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 
 /** A shell waits, and offers nothing if the cluster is slower. */

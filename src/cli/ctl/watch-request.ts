@@ -3,11 +3,11 @@
 import type { WatchCreateRequest } from "../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../api/message-codec.ts";
 import { encodeText } from "../../base/byte-text.ts";
+import { prefixRange } from "../../base/key-range.ts";
 import type { CallOptions } from "../../client/index.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import type { FlagValues } from "../flags/flag.ts";
 import type { WatchWords } from "../flags/watch-words.ts";
-import { prefixRange } from "../key-range.ts";
 
 /** Makes a watch end if its member loses the leader. */
 export const WANTS_LEADER: CallOptions = { metadata: { hasleader: "true" } };

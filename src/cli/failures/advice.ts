@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { RpcError } from "../../client/index.ts";
+import { knownProblem } from "../../client/known-problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
-import { knownProblem } from "./known-problem.ts";
 
 /** The cause of an error and its remedy; undefined if its text is sufficient. */
 export function adviceFor(text: string): string | undefined {

@@ -2,6 +2,7 @@
 
 import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
+import { failureAdvice } from "../../client/failure-text.ts";
 import {
   Client,
   type ClientOptions,
@@ -10,7 +11,6 @@ import {
   RpcError,
 } from "../../client/index.ts";
 import { adviceFor } from "./advice.ts";
-import { failureAdvice } from "./failure-text.ts";
 
 /** Why a client cannot use an endpoint. */
 export interface EndpointProblem {

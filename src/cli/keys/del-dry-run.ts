@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { KeyRange } from "../../base/key-range.ts";
 import type { Call } from "../command.ts";
 import { openSession } from "../connect.ts";
 import { counted } from "../counted.ts";
 import { ExitCode } from "../failures/exit-code.ts";
-import type { KeyRange } from "../key-range.ts";
 import { withKeys } from "./open-keys.ts";
 import { Records } from "./records.ts";
 

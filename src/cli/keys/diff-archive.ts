@@ -2,15 +2,20 @@
 //
 // The states of `diff --from`.
 
-import type { ArchiveSource } from "../../offline/archive/choose-timeline.ts";
-import { pointText, type Target, targetText } from "../../offline/archive/target.ts";
+import {
+  covers,
+  listArchive,
+  sourceOf,
+  withArchivedKeys,
+} from "../../recovery/history/archive-choice.ts";
+import type { OpenKeys } from "../../recovery/history/key-source.ts";
+import type { ArchiveSource } from "../../recovery/read/choose-timeline.ts";
+import { pointText, type Target, targetText } from "../../recovery/read/target.ts";
 import type { Call } from "../command.ts";
 import { CommandFailure } from "../failures/exit-code.ts";
 import { type ArchiveFlags, periodEnd } from "../flags/recovery-flags.ts";
 import { backupAt, withLocalSnapshot } from "../util/chosen-backup.ts";
 import { offlineNow } from "../util/database.ts";
-import { covers, listArchive, sourceOf, withArchivedKeys } from "./archive-choice.ts";
-import type { OpenKeys } from "./key-source.ts";
 import { withSnapshot } from "./snapshot-source.ts";
 
 /** `after` is left out if that state is the cluster's. */

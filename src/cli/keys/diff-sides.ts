@@ -2,18 +2,18 @@
 //
 // The two states that the flags of `diff` select.
 
-import { readIdentities } from "../../offline/archive/identities.ts";
-import type { Target } from "../../offline/archive/target.ts";
+import type { KeyRange } from "../../base/key-range.ts";
+import type { OpenKeys } from "../../recovery/history/key-source.ts";
+import { RevisionTimes } from "../../recovery/history/revision-times.ts";
+import { readIdentities } from "../../recovery/read/identities.ts";
+import type { Target } from "../../recovery/read/target.ts";
 import type { Call } from "../command.ts";
 import { type Session, withClient } from "../connect.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import { pointInTime } from "../flags/point-in-time.ts";
 import { archiveOf, wantedTimeline } from "../flags/recovery-flags.ts";
-import type { KeyRange } from "../key-range.ts";
 import { offlineNow } from "../util/database.ts";
-import type { OpenKeys } from "./key-source.ts";
 import { withKeys } from "./open-keys.ts";
-import { RevisionTimes } from "./revision-times.ts";
 
 /** The earliest time that an error suggests is rounded up to a second. */
 const ROUNDING_MS = 1000;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { folderCut, isIn } from "../../base/folder-sizes.ts";
-import type { KeyRange } from "../key-range.ts";
-import type { KeySource } from "./key-source.ts";
+import type { KeyRange } from "../../base/key-range.ts";
+import type { KeySource } from "../../recovery/history/key-source.ts";
 
 /** A key, or a folder: all keys with the same prefix up to a slash. */
 export interface Entry {

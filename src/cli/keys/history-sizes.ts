@@ -2,9 +2,9 @@
 
 import { binaryString } from "../../base/binary-string.ts";
 import { folderCut } from "../../base/folder-sizes.ts";
+import type { KeyRange } from "../../base/key-range.ts";
+import type { KeySource } from "../../recovery/history/key-source.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
-import type { KeyRange } from "../key-range.ts";
-import type { KeySource } from "./key-source.ts";
 
 /** Folders with history that are kept in memory. */
 const FOLDERS_MAX = 1_000_000;

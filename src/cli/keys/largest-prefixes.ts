@@ -2,10 +2,10 @@
 
 import { binaryString } from "../../base/binary-string.ts";
 import { FOLDER_LEVELS, folderLength } from "../../base/folder-sizes.ts";
+import type { KeyRange } from "../../base/key-range.ts";
 import { LargestSums } from "../../base/largest-sums.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
-import type { KeyRange } from "../key-range.ts";
-import type { KeySource } from "./key-source.ts";
+import type { KeySource } from "../../recovery/history/key-source.ts";
 
 const SHOWN = 5;
 /** Beyond this many folders, the smaller half is forgotten. */

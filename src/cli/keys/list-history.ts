@@ -3,9 +3,16 @@
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { binaryString } from "../../base/binary-string.ts";
 import { encodeText } from "../../base/byte-text.ts";
+import { prefixRange } from "../../base/key-range.ts";
 import { localTime } from "../../base/local-time.ts";
 import { RpcError } from "../../client/index.ts";
-import { pointText, type Target } from "../../offline/archive/target.ts";
+import type { PeriodQuery } from "../../recovery/history/archived-versions.ts";
+import { historyOf } from "../../recovery/history/cluster-history.ts";
+import { warnOfEarlyProgress } from "../../recovery/history/past.ts";
+import { RevisionTimes } from "../../recovery/history/revision-times.ts";
+import { type KeyVersion, versionsAfter } from "../../recovery/history/versions.ts";
+import { pointText, type Target } from "../../recovery/read/target.ts";
+import { Selection } from "../../recovery/undo/selection.ts";
 import type { Call } from "../command.ts";
 import { commandDeadline, openSession, type Session, withClient } from "../connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
@@ -16,19 +23,12 @@ import {
   periodEnd,
   recoveryTarget,
 } from "../flags/recovery-flags.ts";
-import { prefixRange } from "../key-range.ts";
 import { isInteractive } from "../terminal/interactive.ts";
 import { showsDifferences } from "../values/difference-text.ts";
-import type { PeriodQuery } from "./archived-versions.ts";
-import { historyOf } from "./cluster-history.ts";
 import { unlessStored } from "./open-keys.ts";
-import { warnOfEarlyProgress } from "./past.ts";
 import { Records } from "./records.ts";
-import { RevisionTimes } from "./revision-times.ts";
-import { Selection } from "./selection.ts";
 import { type SpelledValue, valueSpelling } from "./value-spelling.ts";
 import { type ReadEarlier, VersionDifferences } from "./version-differences.ts";
-import { type KeyVersion, versionsAfter } from "./versions.ts";
 
 interface Listing extends PeriodQuery {
   readonly call: Call;
@@ -91,9 +91,9 @@ function periodQuery({ positional, values }: Call): PeriodQuery {
 
 /** Returns the last line. */
 async function fromArchive(listing: Listing, flags: ArchiveFlags): Promise<string> {
-  const { withArchive } = await import("./archive.ts");
-  const { listArchive } = await import("./archive-choice.ts");
-  const { ArchivedVersions } = await import("./archived-versions.ts");
+  const { withArchive } = await import("../../recovery/history/archive.ts");
+  const { listArchive } = await import("../../recovery/history/archive-choice.ts");
+  const { ArchivedVersions } = await import("../../recovery/history/archived-versions.ts");
   const listed = await listArchive(flags);
   return withArchive(listing.call, async (archive) => {
     const versions = new ArchivedVersions(archive, listed, listing, listing.warn);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { encodeText } from "../../base/byte-text.ts";
+import { type KeyRange, prefixRange } from "../../base/key-range.ts";
+import type { KeySource } from "../../recovery/history/key-source.ts";
 import type { Call } from "../command.ts";
 import { openSession } from "../connect.ts";
 import { badArguments, ExitCode } from "../failures/exit-code.ts";
-import { type KeyRange, prefixRange } from "../key-range.ts";
-import type { KeySource } from "./key-source.ts";
 import { unlessStored, wantedKeys, withKeys } from "./open-keys.ts";
 import { Records } from "./records.ts";
 

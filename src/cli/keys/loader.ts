@@ -6,8 +6,8 @@ import { GrpcCode } from "../../api/rpc-errors.ts";
 import { binaryString } from "../../base/binary-string.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import { type CallOptions, type Client, RpcError } from "../../client/index.ts";
+import { hasExpired, isLeaseNotFound, isLockKey } from "../../recovery/undo/restore-key.ts";
 import type { DumpedKey } from "./dump-lines.ts";
-import { hasExpired, isLeaseNotFound, isLockKey } from "./restore-key.ts";
 
 /** Maximum size of a transaction, well below the servers' default limit. */
 const BATCH_BYTES = 1 << 20;

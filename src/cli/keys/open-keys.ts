@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Target } from "../../offline/archive/target.ts";
+import type { KeyRange } from "../../base/key-range.ts";
+import { historyOf } from "../../recovery/history/cluster-history.ts";
+import { clusterSource, readingOptions } from "../../recovery/history/cluster-source.ts";
+import type { KeySource } from "../../recovery/history/key-source.ts";
+import type { Target } from "../../recovery/read/target.ts";
 import type { Call } from "../command.ts";
 import { durationMs, type Session, type SessionOptions, withClient } from "../connect.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import type { FlagValues } from "../flags/flag.ts";
 import { type ArchiveFlags, archiveOf, recoveryTarget } from "../flags/recovery-flags.ts";
-import type { KeyRange } from "../key-range.ts";
-import { historyOf } from "./cluster-history.ts";
-import { clusterSource, readingOptions } from "./cluster-source.ts";
-import type { KeySource } from "./key-source.ts";
 
 export interface Wanted {
   readonly range: KeyRange;
@@ -55,7 +55,9 @@ export async function withKeys<T>(
   work: (source: KeySource) => Promise<T>,
 ): Promise<T> {
   if (archive !== undefined) {
-    const { listArchive, sourceOf, withArchivedKeys } = await import("./archive-choice.ts");
+    const { listArchive, sourceOf, withArchivedKeys } = await import(
+      "../../recovery/history/archive-choice.ts"
+    );
     const source = sourceOf(await listArchive(archive), archive.target, archive.flag);
     return withArchivedKeys(call, source, work);
   }

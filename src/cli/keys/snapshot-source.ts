@@ -2,11 +2,11 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { compareBytes } from "../../base/bytes.ts";
+import { type KeyRange, spanOf } from "../../base/key-range.ts";
 import { type SnapshotKeys, withSnapshotKeys } from "../../offline/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
-import { type KeyRange, spanOf } from "../key-range.ts";
+import type { KeySource } from "../../recovery/history/key-source.ts";
 import { offline } from "../util/database.ts";
-import type { KeySource } from "./key-source.ts";
 
 /** Number of pairs read at once: values may have 1.5 MB, but few do. */
 const PIECE = 100;

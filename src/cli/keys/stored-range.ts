@@ -9,10 +9,10 @@ import {
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import type { Init } from "../../api/message-codec.ts";
 import { compareBytes, EMPTY_BYTES } from "../../base/bytes.ts";
+import type { KeySource } from "../../recovery/history/key-source.ts";
 import type { Call } from "../command.ts";
 import type { Session } from "../connect.ts";
 import { badArguments } from "../failures/exit-code.ts";
-import type { KeySource } from "./key-source.ts";
 import { wantedKeys, withKeys } from "./open-keys.ts";
 
 /** The answer of a server to a range request, from a snapshot or an archive. */

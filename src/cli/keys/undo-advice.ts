@@ -4,10 +4,10 @@
 
 import { bytesOf } from "../../base/binary-string.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
+import { patternOf } from "../../recovery/undo/key-pattern.ts";
+import type { PrefixHistory } from "../../recovery/undo/prefix-history.ts";
+import type { Step } from "../../recovery/undo/undo-plan.ts";
 import { counted } from "../counted.ts";
-import { patternOf } from "./key-pattern.ts";
-import type { PrefixHistory } from "./prefix-history.ts";
-import type { Step } from "./undo-plan.ts";
 import { relatedCommand, type UndoQuery, undoCommand } from "./undo-query.ts";
 
 /** A time rarely falls right before the mistake: in a busy prefix, an ordinary write comes first. */

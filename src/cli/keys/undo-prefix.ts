@@ -4,19 +4,19 @@ import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { bytesOf } from "../../base/binary-string.ts";
 import { isRpcError } from "../../client/index.ts";
+import { readingOptions } from "../../recovery/history/cluster-source.ts";
+import { needsItsService } from "../../recovery/undo/object-key.ts";
+import { type PrefixHistory, prefixHistory } from "../../recovery/undo/prefix-history.ts";
+import { restoreKey } from "../../recovery/undo/restore-key.ts";
+import { isWrite, LOCK, plan, type Step } from "../../recovery/undo/undo-plan.ts";
 import type { Call } from "../command.ts";
 import { commandDeadline, openSession, withClient } from "../connect.ts";
 import { counted } from "../counted.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
-import { needsItsService } from "../kubernetes/object-key.ts";
 import { isConfirmed } from "../terminal/confirmation.ts";
 import { differenceText, showsDifferences } from "../values/difference-text.ts";
-import { readingOptions } from "./cluster-source.ts";
-import { type PrefixHistory, prefixHistory } from "./prefix-history.ts";
 import { Records } from "./records.ts";
-import { restoreKey } from "./restore-key.ts";
 import { keptMistake, laterDeletes, otherWrites } from "./undo-advice.ts";
-import { isWrite, LOCK, plan, type Step } from "./undo-plan.ts";
 import { type UndoQuery, wantedUndo } from "./undo-query.ts";
 
 /** Writes in flight. */

@@ -2,9 +2,11 @@
 
 import { withoutCredentials } from "../../base/bucket-url.ts";
 import { variableOf } from "../../base/flag-input.ts";
+import { type KeyRange, prefixRange } from "../../base/key-range.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import type { CallOptions, Client } from "../../client/index.ts";
-import type { Target } from "../../offline/archive/target.ts";
+import type { Target } from "../../recovery/read/target.ts";
+import { Selection } from "../../recovery/undo/selection.ts";
 import type { Call } from "../command.ts";
 import type { Session } from "../connect.ts";
 import { badArguments } from "../failures/exit-code.ts";
@@ -15,8 +17,6 @@ import {
   periodEnd,
   recoveryTarget,
 } from "../flags/recovery-flags.ts";
-import { type KeyRange, prefixRange } from "../key-range.ts";
-import { Selection } from "./selection.ts";
 
 /** The flags that select the archive. */
 const ARCHIVE_FLAGS = ["from", "timeline", "history", "identity"];

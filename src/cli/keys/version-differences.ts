@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { binaryString } from "../../base/binary-string.ts";
+import type { KeyVersion } from "../../recovery/history/versions.ts";
 import type { Call } from "../command.ts";
 import { differenceText } from "../values/difference-text.ts";
-import type { KeyVersion } from "./versions.ts";
 
 /**
  * The memory for each key's last value, with which the next is compared. Beyond it, the oldest are

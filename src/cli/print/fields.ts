@@ -19,8 +19,8 @@ import type {
 } from "../../api/gen/etcdserverpb.ts";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { goQuote, goQuoteBytes } from "../../base/go-quote.ts";
+import { leaseHex } from "../../base/lease-hex.ts";
 import { alarmName } from "./alarm-name.ts";
-import { leaseHex } from "./lease-hex.ts";
 import { longText } from "./long-text.ts";
 import type {
   EndpointHashKv,

@@ -3,7 +3,7 @@
 import { Permission, Permission_Type as Type } from "../../api/gen/authpb.ts";
 import { decodeBytes, encodeText } from "../../base/byte-text.ts";
 import { equalBytes } from "../../base/bytes.ts";
-import { prefixEnd } from "../key-range.ts";
+import { prefixEnd } from "../../base/key-range.ts";
 
 type Keys = Pick<Permission, "key" | "rangeEnd">;
 

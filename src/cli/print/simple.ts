@@ -10,11 +10,11 @@ import type {
 } from "../../api/gen/etcdserverpb.ts";
 import type { Event, KeyValue } from "../../api/gen/mvccpb.ts";
 import { decodeBytes, encodeText } from "../../base/byte-text.ts";
+import { leaseHex } from "../../base/lease-hex.ts";
 import { printable, printableLines } from "../../base/terminal-text.ts";
 import { alarmName } from "./alarm-name.ts";
 import { type Columns, hashKvColumns, memberColumns, statusColumns } from "./columns.ts";
 import { hexText } from "./hex-text.ts";
-import { leaseHex } from "./lease-hex.ts";
 import { permissionLines } from "./permissions.ts";
 import type {
   EndpointHealth,

@@ -10,9 +10,9 @@ import type { Event, KeyValue } from "../../api/gen/mvccpb.ts";
 import type { Init } from "../../api/message-codec.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { type ByteText, decodeBytes, encodeText } from "../../base/byte-text.ts";
+import { prefixRange } from "../../base/key-range.ts";
 import { type Client, RpcError, WatchStream } from "../../client/index.ts";
-import { prefixRange } from "../key-range.ts";
-import type { ClusterHistory } from "../keys/cluster-history.ts";
+import type { ClusterHistory } from "../../recovery/history/cluster-history.ts";
 
 const PAGE_KEYS = 1000;
 /** Each round may download a snapshot. A destination that is slower than the source never catches up. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { statSync } from "node:fs";
-import type { BackupInfo } from "../../offline/backups.ts";
+import type { BackupInfo } from "../../recovery/read/backups.ts";
 
 const UNITS = [
   ["d", 86_400],

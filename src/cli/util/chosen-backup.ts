@@ -6,18 +6,18 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { isBucketUrl } from "../../base/bucket-url.ts";
-import { readCatalog } from "../../offline/archive/catalog.ts";
+import { NodeDisk } from "../../platform/node-disk.ts";
+import { isHangupIgnored } from "../../platform/signals.ts";
+import { ENCRYPTED_SUFFIX, isEncrypted, newestBackup } from "../../recovery/read/backups.ts";
+import { readCatalog } from "../../recovery/read/catalog.ts";
 import {
   type ChosenTimeline,
   chooseTimeline,
   conflictError,
   conflictIn,
-} from "../../offline/archive/choose-timeline.ts";
-import { plainSnapshot } from "../../offline/archive/decryption.ts";
-import type { Target } from "../../offline/archive/target.ts";
-import { ENCRYPTED_SUFFIX, isEncrypted, newestBackup } from "../../offline/backups.ts";
-import { NodeDisk } from "../../platform/node-disk.ts";
-import { isHangupIgnored } from "../../platform/signals.ts";
+} from "../../recovery/read/choose-timeline.ts";
+import { plainSnapshot } from "../../recovery/read/decryption.ts";
+import type { Target } from "../../recovery/read/target.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import type { FlagValues } from "../flags/flag.ts";
 import { pointInTime } from "../flags/point-in-time.ts";

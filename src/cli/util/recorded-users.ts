@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Catalog } from "../../offline/archive/catalog.ts";
-import { hasAuthentication, isRecordedTerm } from "../../offline/archive/recorded.ts";
+import type { Catalog } from "../../recovery/read/catalog.ts";
+import { hasAuthentication, isRecordedTerm } from "../../recovery/read/recorded.ts";
 import { utcText } from "./backup-text.ts";
 
 /**

@@ -3,12 +3,12 @@
 // What a restore says about its source, so that an incomplete result does not look complete.
 
 import { existsSync } from "node:fs";
-import type { ChosenTimeline } from "../../offline/archive/choose-timeline.ts";
-import { pointText } from "../../offline/archive/target.ts";
-import { backupsNextTo, describeBackup } from "../../offline/backups.ts";
-import type { Replayed } from "../../offline/build/replay-archive.ts";
 import { bumpAbove, type RestoreRequest } from "../../offline/restore.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
+import { backupsNextTo, describeBackup } from "../../recovery/read/backups.ts";
+import type { ChosenTimeline } from "../../recovery/read/choose-timeline.ts";
+import type { Replayed } from "../../recovery/read/replay-archive.ts";
+import { pointText } from "../../recovery/read/target.ts";
 import { sourceText } from "./backup-text.ts";
 import type { ChosenBackup } from "./chosen-backup.ts";
 import { recordedUsersLines } from "./recorded-users.ts";

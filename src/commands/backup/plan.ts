@@ -12,8 +12,9 @@ import { badArguments } from "../../cli/failures/exit-code.ts";
 import { reserveBytes } from "../../core/archive/index.ts";
 import { diskSpace, isSameVolume } from "../../platform/disk-space.ts";
 import { checkWritable, nearestExisting } from "../../platform/writable.ts";
-import type { Source } from "../../recorder/index.ts";
-import { type BackupConfig, checkConfig } from "../../server/config/index.ts";
+import type { BackupConfig } from "../../recovery/files/index.ts";
+import type { Source } from "../../recovery/record/index.ts";
+import { checkConfig } from "../../server/config/index.ts";
 import { serverFlags } from "./server-flags.ts";
 
 export interface Settings {

@@ -21,9 +21,10 @@ import { osRandom } from "../../platform/os-random.ts";
 import { catchStopSignals } from "../../platform/signals.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
-import { connect, Recorder, type Source, serveMonitoring } from "../../recorder/index.ts";
+import { connect, Recorder, type Source } from "../../recovery/record/index.ts";
 import { installCrashHandler } from "../server/crash-handler.ts";
 import { openProgramLog } from "../server/program-log.ts";
+import { serveMonitoring } from "./monitoring.ts";
 import { checkSpace, planText, readSettings, type Settings, versionWarning } from "./plan.ts";
 
 const CALLER = "backup/run.ts";

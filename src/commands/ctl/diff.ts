@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { equalBytes } from "../../base/bytes.ts";
+import { type KeyRange, prefixRange } from "../../base/key-range.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { openSession } from "../../cli/connect.ts";
 import { ExitCode } from "../../cli/failures/exit-code.ts";
@@ -9,14 +10,13 @@ import { decodeFlag, snapshotFlag } from "../../cli/flags/key-flags.ts";
 import { identityFlag, timelineFlags } from "../../cli/flags/recovery-flags.ts";
 import { viewFlags } from "../../cli/flags/view-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
-import { type KeyRange, prefixRange } from "../../cli/key-range.ts";
-import { type KeySource, pairsByKey } from "../../cli/keys/key-source.ts";
 import { onePrefix } from "../../cli/keys/listing.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { type SpelledValue, valueSpelling } from "../../cli/keys/value-spelling.ts";
 import { inColour } from "../../cli/terminal/colour.ts";
 import { isInteractive } from "../../cli/terminal/interactive.ts";
 import { differenceText, showsDifferences } from "../../cli/values/difference-text.ts";
+import { type KeySource, pairsByKey } from "../../recovery/history/key-source.ts";
 
 export const diff = command({
   words: ["diff"],

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { prefixRange } from "../../base/key-range.ts";
+import { leaseHex } from "../../base/lease-hex.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { openSession } from "../../cli/connect.ts";
 import { counted } from "../../cli/counted.ts";
 import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { keyFlags } from "../../cli/flags/key-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
-import { prefixRange } from "../../cli/key-range.ts";
 import { onePrefix } from "../../cli/keys/listing.ts";
 import { unlessStored, wantedKeys, withKeys } from "../../cli/keys/open-keys.ts";
 import { Records } from "../../cli/keys/records.ts";
-import { leaseHex } from "../../cli/print/lease-hex.ts";
 
 export const dump = command({
   words: ["dump"],

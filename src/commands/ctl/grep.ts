@@ -2,6 +2,7 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { goQuote } from "../../base/go-quote.ts";
+import { prefixRange } from "../../base/key-range.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { durationMs, openSession } from "../../cli/connect.ts";
 import { counted } from "../../cli/counted.ts";
@@ -10,7 +11,6 @@ import { boolFlag, type FlagValues, int64Flag, repeatedFlag } from "../../cli/fl
 import { keyFlags } from "../../cli/flags/key-flags.ts";
 import { viewFlags, viewOf } from "../../cli/flags/view-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
-import { prefixRange } from "../../cli/key-range.ts";
 import { unlessStored, wantedKeys, withKeys } from "../../cli/keys/open-keys.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { isFormat } from "../../cli/print/printer.ts";

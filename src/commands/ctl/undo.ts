@@ -2,6 +2,7 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { encodeText } from "../../base/byte-text.ts";
+import { leaseHex } from "../../base/lease-hex.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
@@ -11,18 +12,17 @@ import { restoreFlags, selectionFlags } from "../../cli/flags/key-flags.ts";
 import { identityFlag, timelineFlags } from "../../cli/flags/recovery-flags.ts";
 import { viewFlags } from "../../cli/flags/view-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
-import { historyOf } from "../../cli/keys/cluster-history.ts";
-import { warnOfEarlyProgress } from "../../cli/keys/past.ts";
 import { Records } from "../../cli/keys/records.ts";
+import { isInteractive } from "../../cli/terminal/interactive.ts";
+import { differenceText, showsDifferences } from "../../cli/values/difference-text.ts";
+import { historyOf } from "../../recovery/history/cluster-history.ts";
+import { warnOfEarlyProgress } from "../../recovery/history/past.ts";
 import {
   hasExpired,
   isLockKey,
   lastVersionBefore,
   restoreKey,
-} from "../../cli/keys/restore-key.ts";
-import { leaseHex } from "../../cli/print/lease-hex.ts";
-import { isInteractive } from "../../cli/terminal/interactive.ts";
-import { differenceText, showsDifferences } from "../../cli/values/difference-text.ts";
+} from "../../recovery/undo/restore-key.ts";
 
 const PREFIX_FLAGS = [
   ...["to", "until", "deleted", "from", "timeline", "history", "identity", "yes"],

@@ -11,7 +11,7 @@ import {
 import { withoutCredentials } from "../../base/bucket-url.ts";
 import type { Call } from "../../cli/command.ts";
 import { commandDeadline, durationMs, openSession } from "../../cli/connect.ts";
-import { failureAdvice } from "../../cli/failures/failure-text.ts";
+import { failureAdvice } from "../../client/failure-text.ts";
 import { Client, httpGet } from "../../client/index.ts";
 import { parseMetrics } from "../../cluster-facts/index.ts";
 import type { Member } from "../../core/membership/index.ts";

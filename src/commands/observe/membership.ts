@@ -5,7 +5,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { ClusterService } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
-import { failureAdvice } from "../../cli/failures/failure-text.ts";
+import { failureAdvice } from "../../client/failure-text.ts";
 import { RpcError } from "../../client/index.ts";
 import type { Member } from "../../core/membership/index.ts";
 import { readMetadata, Wal } from "../../core/wal/index.ts";

@@ -15,7 +15,7 @@ import { siBytes } from "../../base/si-bytes.ts";
 import { printable } from "../../base/terminal-text.ts";
 import type { Call } from "../../cli/command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
-import { failureAdvice } from "../../cli/failures/failure-text.ts";
+import { failureAdvice } from "../../client/failure-text.ts";
 import { RpcError } from "../../client/index.ts";
 import { Wal } from "../../core/wal/index.ts";
 import { dataPaths } from "../../member/index.ts";

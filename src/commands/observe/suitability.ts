@@ -5,7 +5,7 @@
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { prefixEnd } from "../../base/prefix-end.ts";
-import { failureText } from "../../cli/failures/failure-text.ts";
+import { failureText } from "../../client/failure-text.ts";
 import { RpcError } from "../../client/index.ts";
 import type { Cluster } from "./cluster.ts";
 

@@ -4,8 +4,8 @@
 // which are no longer needed, and which timeline a restore means. Also who saves a backup, and which
 // backups are deleted. ADR 39, 48 and 79 have the invariants.
 //
-// Not here: the names of the files (`member`), writing them (`server/backups`), and replaying them
-// (`offline/archive`).
+// Not here: the names of the files (`recovery/files`), writing them (`recovery/save`), and replaying them
+// (`recovery/read`).
 
 export { REVISIONS_AHEAD } from "../../base/revision-key.ts";
 export {

@@ -4,7 +4,7 @@
  * members or pods on the way to the requested size, which pod restarts next, and when a terminating pod stops.
  *
  * Invariants: ADR 38. Not here: observing and acting (`statefulset`), or a pod's own start
- * (`core/recovery`).
+ * (`core/startup`).
  */
 export { type CreationView, creationStep } from "./creation.ts";
 export { type RolloutPod, rolloutStep } from "./rollout.ts";

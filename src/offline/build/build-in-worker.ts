@@ -3,9 +3,9 @@
 import { threadUrl } from "../../base/thread-url.ts";
 import type { ArgumentsOf, ResultOf } from "../../platform/call-channel.ts";
 import { WorkerThread } from "../../platform/worker-thread.ts";
-import { OfflineError } from "../errors.ts";
-import type { ReportProgress } from "../progress.ts";
-import type { ArchiveCursor } from "./archive-cursor.ts";
+import type { ArchiveCursor } from "../../recovery/read/archive-cursor.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
+import type { ReportProgress } from "../../store-conversion/progress.ts";
 import type { BuildCalls, BuildJob, BuildParent, Outcome } from "./build-thread.ts";
 import type { RestoreNote } from "./restore-build.ts";
 

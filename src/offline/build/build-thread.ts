@@ -6,10 +6,10 @@
 import { BackendError, CorruptionError } from "../../core/backend/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { serveParentThread } from "../../platform/worker-thread.ts";
+import type { ArchiveCursor } from "../../recovery/read/archive-cursor.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
+import type { ReportProgress } from "../../store-conversion/progress.ts";
 import { describeFailure, type Spelling } from "../describe-failure.ts";
-import { OfflineError } from "../errors.ts";
-import type { ReportProgress } from "../progress.ts";
-import type { ArchiveCursor } from "./archive-cursor.ts";
 import { buildDefragmented, type DefragmentJob } from "./defragment-build.ts";
 import { buildExported, type ExportJob } from "./export-build.ts";
 import { buildRestored, type RestoreJob, type RestoreNote } from "./restore-build.ts";
@@ -50,7 +50,10 @@ function build(job: BuildJob): Promise<Outcome<void>> {
 /** Calls a method of this thread's `ArchiveCursor`. */
 function archive(method: keyof ArchiveCursor, args: unknown[]): Promise<Outcome<unknown>> {
   return outcomeOf([], async () => {
-    cursor ??= new (await import("./archive-cursor.ts")).ArchiveCursor(disk, progress);
+    cursor ??= new (await import("../../recovery/read/archive-cursor.ts")).ArchiveCursor(
+      disk,
+      progress,
+    );
     return Reflect.apply(cursor[method], cursor, args);
   });
 }

@@ -12,9 +12,9 @@ import { type ConfState, EMPTY_CONF_STATE, type Entry, EntryType } from "../../c
 import { encodeMembershipV2, Snapshotter } from "../../core/snap/index.ts";
 import { lastValidSnapshot, readLog, Wal } from "../../core/wal/index.ts";
 import type { DataPaths } from "../../member/index.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
 import { type ExportEdits, exportRows } from "../../store-conversion/index.ts";
-import { OfflineError } from "../errors.ts";
-import type { ReportProgress } from "../progress.ts";
+import type { ReportProgress } from "../../store-conversion/progress.ts";
 import { requireSoundStore } from "../sound-store.ts";
 import { atMost, minorOf, type StorageVersion, versionEdits } from "./version-edits.ts";
 

@@ -1,13 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { basename, dirname, join } from "node:path";
-import {
-  databasePosition,
-  positionInName,
-  readRecord,
-  snapshotRevision,
-  storedHash,
-} from "../../backup-layout/index.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
@@ -25,8 +18,8 @@ import {
 } from "../../core/etcd-db/index.ts";
 import { encodeMember, type Member } from "../../core/membership/index.ts";
 import { EMPTY_CONF_STATE } from "../../core/raft/index.ts";
-import { restoredClusterId } from "../../core/recovery/index.ts";
 import { encodeMembershipV2, Snapshotter } from "../../core/snap/index.ts";
+import { restoredClusterId } from "../../core/startup/index.ts";
 import { Wal } from "../../core/wal/index.ts";
 import {
   bootstrapCluster,
@@ -39,13 +32,20 @@ import {
 } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { systemClock } from "../../platform/system-clock.ts";
+import {
+  databasePosition,
+  positionInName,
+  readRecord,
+  snapshotRevision,
+  storedHash,
+} from "../../recovery/files/index.ts";
+import type { ArchiveSource } from "../../recovery/read/choose-timeline.ts";
+import type { Replayed } from "../../recovery/read/replay-archive.ts";
+import { checkHash, checkOutcome } from "../../store-conversion/check-hash.ts";
 import { importRows } from "../../store-conversion/index.ts";
-import type { ArchiveSource } from "../archive/choose-timeline.ts";
-import { checkHash, checkOutcome } from "../check/check-hash.ts";
-import { CountedSource, type ReportProgress } from "../progress.ts";
+import { CountedSource, type ReportProgress } from "../../store-conversion/progress.ts";
 import type { Plan } from "../recover/choose-recovery.ts";
 import type { Salvaged } from "../salvage/salvage-store.ts";
-import type { Replayed } from "./replay-archive.ts";
 import { writeStoreDatabase } from "./store-database.ts";
 import type { StorageVersion } from "./version-edits.ts";
 
@@ -193,7 +193,7 @@ async function databaseOf(
   let { salt, keepsHistory = false } = job;
   let timeline: TimelineId | undefined;
   if (archive !== undefined) {
-    const { replayArchive } = await import("./replay-archive.ts");
+    const { replayArchive } = await import("../../recovery/read/replay-archive.ts");
     const { store, replayed } = await replayArchive(disk, archive, directory, progress);
     writeStoreDatabase(disk, store, written, storageVersion);
     note({ kind: "replayed", ...replayed });
@@ -211,7 +211,7 @@ async function databaseOf(
     // A read at an earlier revision would skip a lost row, and return the value before it.
     if (salvaged?.hasHistory === false) keepsHistory = false;
   } else if (decryption !== undefined) {
-    const { plainSnapshot } = await import("../archive/decryption.ts");
+    const { plainSnapshot } = await import("../../recovery/read/decryption.ts");
     await plainSnapshot(disk, snapshot, decryption.identities, written);
     if (decryption.checksHash) await checkHash(disk, written, new AbortController().signal);
   } else if (isStore) {

@@ -6,8 +6,8 @@ import { FILE_MODE } from "../../base/file-modes.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
 import { bumpEdits, copyDatabase, writeDatabase } from "../../core/etcd-db/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
-import type { ArchiveSource } from "../archive/choose-timeline.ts";
-import { replayArchive } from "./replay-archive.ts";
+import type { ArchiveSource } from "../../recovery/read/choose-timeline.ts";
+import { replayArchive } from "../../recovery/read/replay-archive.ts";
 import type { RestoreReport } from "./restore-build.ts";
 import { writeStoreDatabase } from "./store-database.ts";
 

@@ -11,9 +11,9 @@ import { lmdbFormat, readStore } from "../../core/backend/index.ts";
 import { writeDatabase } from "../../core/etcd-db/index.ts";
 import { decodeMember, type Member } from "../../core/membership/index.ts";
 import { findLockHolder } from "../../platform/file-lock.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
 import { exportRows } from "../../store-conversion/index.ts";
 import { bigEndian } from "../check/check-position.ts";
-import { OfflineError } from "../errors.ts";
 import { requireSoundStore } from "../sound-store.ts";
 import { type StorageVersion, versionEdits } from "./version-edits.ts";
 

@@ -13,7 +13,7 @@ import {
 } from "../../core/backend/index.ts";
 import { type BoltReader, scanLeafPages } from "../../core/bolt/index.ts";
 import { databaseHash } from "../../core/etcd-db/index.ts";
-import { OfflineError } from "../errors.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
 import { type OpenDatabase, readDatabase, readOwnStore } from "./database-file.ts";
 
 const OWN_FILE = lmdbFormat.DATA_FILE;

@@ -13,7 +13,7 @@ import {
 } from "../../core/etcd-db/index.ts";
 import { hashAtRest, type RowsAtRest, type StoredHash } from "../../core/mvcc/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
-import { OfflineError } from "../errors.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
 import { findOwnStore } from "./bucket-rows.ts";
 import { type OpenDatabase, readDatabase, readOwnStore } from "./database-file.ts";
 

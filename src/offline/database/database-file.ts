@@ -9,11 +9,11 @@ import { BoltError, BoltReader } from "../../core/bolt/index.ts";
 import { EtcdDbError } from "../../core/etcd-db/index.ts";
 import { findLockHolder } from "../../platform/file-lock.ts";
 import { findForeignLock } from "../../platform/foreign-lock.ts";
-import { OfflineError } from "../errors.ts";
+import { isEncryptedFile } from "../../recovery/files/index.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
 import { rejectEncoded, rejectPipe } from "./unsupported-file.ts";
 
 const LOCK_POLL_MS = 50;
-const AGE_MAGIC = Buffer.from("age-encryption.org/");
 
 export interface OpenDatabase {
   readonly disk: Disk;
@@ -40,10 +40,6 @@ export function readDatabase<T>(
       `${path} is encrypted; decrypt it with age -d -i KEY_FILE -o FILE first`,
     );
   });
-}
-
-export function isEncryptedFile(file: Pick<DiskFile, "read">): boolean {
-  return AGE_MAGIC.equals(file.read(0, AGE_MAGIC.length));
 }
 
 /**

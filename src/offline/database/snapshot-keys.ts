@@ -4,7 +4,7 @@ import { KeyValue } from "../../api/gen/mvccpb.ts";
 import { partitionPoint } from "../../base/partition-point.ts";
 import type { BoltReader } from "../../core/bolt/index.ts";
 import { FingerprintTable, KeyRows, readRevisions } from "../../core/etcd-db/index.ts";
-import { OfflineError } from "../errors.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
 import { type OpenDatabase, readDatabase } from "./database-file.ts";
 
 const SEEN = 1;

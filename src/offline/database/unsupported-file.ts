@@ -2,7 +2,7 @@
 
 import { statSync } from "node:fs";
 import type { DiskFile } from "../../base/contracts/disk.ts";
-import { OfflineError } from "../errors.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
 
 /** The first bytes of each format, and the program that unpacks it. A database begins with zeros. */
 const FORMATS = [

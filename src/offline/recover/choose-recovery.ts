@@ -6,17 +6,17 @@ import { EMPTY_GENERATION, generationOf, isTimelineId } from "../../core/archive
 import { openMemoryBackend } from "../../core/backend/index.ts";
 import { ClusterMembership, formatId, type Member } from "../../core/membership/index.ts";
 import { decodeConfChange, EntryType } from "../../core/raft/index.ts";
+import { memberChangeOf } from "../../core/replica/index.ts";
 import {
   compareEnds,
   endOf,
   hasAllCommitted,
   planRecovery,
   type RecoveryPlan,
-} from "../../core/recovery/index.ts";
-import { memberChangeOf } from "../../core/replica/index.ts";
+} from "../../core/startup/index.ts";
 import { type LogRun, runEntries } from "../../core/wal/index.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
 import { isOwnStore } from "../check/check-store.ts";
-import { OfflineError } from "../errors.ts";
 import type { OtherSources } from "../salvage/salvage-store.ts";
 import type { FoundStore, Remains } from "./inspect-data-dir.ts";
 

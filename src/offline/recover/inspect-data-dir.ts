@@ -11,9 +11,10 @@ import {
   storedState,
   unlessUnreadable,
 } from "../../core/backend/index.ts";
-import { compareEnds, type EntryId, endOf } from "../../core/recovery/index.ts";
+import { compareEnds, type EntryId, endOf } from "../../core/startup/index.ts";
 import { type LogRun, readRuns } from "../../core/wal/index.ts";
 import { dataPaths, originPath, readOrigin } from "../../member/index.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
 import { checkDerivedTables } from "../../store-conversion/index.ts";
 import { bigEndian } from "../check/check-position.ts";
 import {
@@ -24,7 +25,6 @@ import {
   withStoreFile,
 } from "../check/check-store.ts";
 import { attempt } from "../disk-problem.ts";
-import { OfflineError } from "../errors.ts";
 import { Findings } from "../finding.ts";
 import { memberPaths, refuseRunning, segmentsIn } from "../wal/member-paths.ts";
 import { surveyWal } from "../wal/survey.ts";

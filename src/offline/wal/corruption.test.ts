@@ -9,7 +9,7 @@ import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { isThorough, sampleOf } from "../../../test/support/harness/thorough.ts";
 import { listRecords } from "../../core/wal/testing/list-records.ts";
-import { OfflineError } from "../errors.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
 import { dumpWal } from "./dump.ts";
 import { recordJson } from "./record.ts";
 import { repairWal } from "./repair.ts";

@@ -3,8 +3,8 @@
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { checkSequence, FIX_CORRUPTION, visitSegment, WalError } from "../../core/wal/index.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
 import { attempt } from "../disk-problem.ts";
-import { OfflineError } from "../errors.ts";
 import { passes, type WalFilter } from "./filter.ts";
 import { memberPaths, segmentsIn } from "./member-paths.ts";
 import { type DumpedRecord, dumpedRecord, type RecordPosition } from "./record.ts";

@@ -5,8 +5,8 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import { listSegments, type SegmentName } from "../../core/wal/index.ts";
 import { findLockHolder } from "../../platform/file-lock.ts";
 import { findForeignLock } from "../../platform/foreign-lock.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
 import { attempt } from "../disk-problem.ts";
-import { OfflineError } from "../errors.ts";
 
 /** The paths of a member's files, all absolute. */
 export interface MemberPaths {

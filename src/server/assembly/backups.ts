@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Position } from "../../core/archive/index.ts";
-import { BackupJobs } from "../backups/index.ts";
-import type { BackupConfig } from "../config/index.ts";
+import type { BackupConfig } from "../../recovery/files/index.ts";
+import { BackupJobs } from "../../recovery/save/index.ts";
 import { fetchLastBackup, fetchTimeline } from "../peers/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Peers } from "./peers.ts";

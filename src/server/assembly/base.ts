@@ -2,8 +2,8 @@
 
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Backend } from "../../core/backend/index.ts";
+import { BackupStatus, TimelineFile } from "../../recovery/save/index.ts";
 import type { AuditWriter } from "../audit/index.ts";
-import { BackupStatus, TimelineFile } from "../backups/index.ts";
 import type { DataPaths, MemberState } from "../bootstrap/index.ts";
 import { openReceivedStore } from "../bootstrap/index.ts";
 import { SharedLoad } from "../clients/index.ts";

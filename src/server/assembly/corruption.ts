@@ -2,7 +2,7 @@
 
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../api/gen/etcdserverpb.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
-import type { RepairView } from "../../core/recovery/index.ts";
+import type { RepairView } from "../../core/startup/index.ts";
 import {
   CORRECTED_TEXT,
   lastCorruption,

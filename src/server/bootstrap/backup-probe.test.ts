@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { backupName } from "../../backup-layout/index.ts";
+import { backupName } from "../../recovery/files/index.ts";
 import { BackupProbe } from "./backup-probe.ts";
 
 test("only a response from the directory shows that it has no backups", async () => {

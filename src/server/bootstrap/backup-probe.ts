@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { backupsAmong } from "../../backup-layout/index.ts";
 import { settlesWithin } from "../../base/contracts/timers.ts";
 import { errorCode } from "../../base/system-error.ts";
-import type { LocalData } from "../../core/recovery/index.ts";
+import type { LocalData } from "../../core/startup/index.ts";
 import { createFileReader } from "../../platform/file-reader.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
+import { backupsAmong } from "../../recovery/files/index.ts";
 
 /** A member that can rejoin a running cluster is delayed by this much for each step. */
 const LIST_MS_MAX = 1000;

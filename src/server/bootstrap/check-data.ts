@@ -6,7 +6,7 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
 import { CorruptionError, openMemoryBackend } from "../../core/backend/index.ts";
-import { needsWholeCheck } from "../../core/recovery/index.ts";
+import { needsWholeCheck } from "../../core/startup/index.ts";
 import { WalError, type WalOptions } from "../../core/wal/index.ts";
 import { rescue } from "./check-position.ts";
 import { checkStore, memberIdsIn, type StoredState } from "./check-store.ts";

@@ -15,6 +15,7 @@
  * Not here: finding the other members (`server/peers/bootstrap-mode`), repairs of corrupt files
  * (`offline`), formats (`core/wal`, `core/snap`, `core/backend`, `core/etcd-db`).
  */
+
 export { checkStore } from "./check-store.ts";
 export {
   CORRECTED_TEXT,
@@ -38,5 +39,4 @@ export { readClusterOrigin, writeClusterOrigin } from "./origin-file.ts";
 export { type ArrivingState, installReceivedStore, receiveStore } from "./received-store.ts";
 export type { LocalDisk, Rejoining, StartPlan } from "./rejoin.ts";
 export { rejoinedIds } from "./rejoined-ids.ts";
-export { EntryReplayer, replayRuns } from "./replay-entries.ts";
 export { isGoDataDirectory, takeOverGoDirectory } from "./takeover/index.ts";

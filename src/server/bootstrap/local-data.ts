@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Disk } from "../../base/contracts/disk.ts";
-import type { LocalData } from "../../core/recovery/index.ts";
+import type { LocalData } from "../../core/startup/index.ts";
 import { readMetadata, Wal } from "../../core/wal/index.ts";
 import { decodeMetadata } from "../../member/index.ts";
 import { checkStore, isCorruptStore, memberIdsIn, type StoredState } from "./check-store.ts";

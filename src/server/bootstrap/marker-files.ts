@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { readSmallFile, writeSmallFile } from "../../base/small-file.ts";
-import type { LocalData } from "../../core/recovery/index.ts";
+import type { LocalData } from "../../core/startup/index.ts";
 import { DataDirError, type DataPaths } from "./data-dir.ts";
 
 /**

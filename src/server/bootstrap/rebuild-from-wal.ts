@@ -4,9 +4,9 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { completeLog } from "../../core/wal/index.ts";
+import { replayRuns } from "../../store-conversion/index.ts";
 import { DataDirError, type DataPaths } from "./data-dir.ts";
 import { logStart } from "./member-state.ts";
-import { replayRuns } from "./replay-entries.ts";
 
 const CALLER = "bootstrap/rebuild-from-wal.ts";
 

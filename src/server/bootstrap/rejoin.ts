@@ -7,7 +7,7 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
-import type { LocalData } from "../../core/recovery/index.ts";
+import type { LocalData } from "../../core/startup/index.ts";
 import type { BackupProbe } from "./backup-probe.ts";
 import { DataDirError, type DataPaths, dataPaths } from "./data-dir.ts";
 import { type KnownCorruption, localData } from "./local-data.ts";

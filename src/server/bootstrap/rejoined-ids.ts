@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { readSmallFile, writeSmallFile } from "../../base/small-file.ts";
-import { REJOINS_PER_DAY_MAX } from "../../core/recovery/index.ts";
+import { REJOINS_PER_DAY_MAX } from "../../core/startup/index.ts";
 import type { DataPaths } from "./data-dir.ts";
 
 const pathOf = ({ member }: DataPaths): string => join(member, "rejoined");

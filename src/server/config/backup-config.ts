@@ -3,25 +3,8 @@
 import { resolve } from "node:path";
 import { BUCKET_URL_ADVICE, parseBucketUrl } from "../../base/bucket-url.ts";
 import { ageKeyKind } from "../../platform/age-keys.ts";
+import type { BackupConfig } from "../../recovery/files/index.ts";
 import type { Settings } from "./settings.ts";
-
-/** Regular backups. */
-export interface BackupConfig {
-  readonly directory: string;
-  readonly intervalMs: number;
-  /** Number of files that are kept. */
-  readonly keep: number;
-  /** Runs in a shell for each new file; empty for none. */
-  readonly command: string;
-  /** The URL to which all files are uploaded; empty for none. */
-  readonly bucket: string;
-  /** Undefined without `--archive`. */
-  readonly archiveIntervalMs: number | undefined;
-  /** Public keys of age to which all files are encrypted; empty for no encryption. */
-  readonly recipients: readonly string[];
-  /** Whether `--backup-recipients` was given blank, which must not turn encryption off. */
-  readonly hasBlankRecipients?: boolean;
-}
 
 /** Undefined without `--backup-dir`. */
 export function readBackups(settings: Settings): BackupConfig | undefined {

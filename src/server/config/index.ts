@@ -29,7 +29,6 @@ export {
 } from "../../cluster-urls/index.ts";
 export type { AuditConfig } from "./audit-config.ts";
 export type { BackendTuning } from "./backend-tuning.ts";
-export type { BackupConfig } from "./backup-config.ts";
 export {
   type ConfigReport,
   type ConfigRow,

@@ -4,7 +4,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import type { Random } from "../../base/contracts/random.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
-import { canOthersServe, type RepairView, repairStep } from "../../core/recovery/index.ts";
+import { canOthersServe, type RepairView, repairStep } from "../../core/startup/index.ts";
 
 const CALLER = "jobs/store-repair.ts";
 /** Between two decisions, plus as much at random: two corrupt members must not stop together. */

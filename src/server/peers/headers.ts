@@ -2,7 +2,7 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import { ETCD_VERSION, MIN_CLUSTER_VERSION } from "../../api/versions.ts";
-import { isSameOrigin } from "../../core/recovery/index.ts";
+import { isSameOrigin } from "../../core/startup/index.ts";
 
 export const CLUSTER_ID_HEADER = "X-Etcd-Cluster-ID";
 export const VERSION_HEADER = "X-Server-Version";

@@ -3,7 +3,7 @@
 // Collects the peers' responses for `startupStep`. Running members are asked only what etcd responds to.
 
 import { isStarted, type Member } from "../../core/membership/index.ts";
-import type { LocalData, PeerReport } from "../../core/recovery/index.ts";
+import type { LocalData, PeerReport } from "../../core/startup/index.ts";
 import type { Identity } from "../../member/index.ts";
 import { CLUSTER_ID_HEADER, hexId, parseHexId, requestHeaders } from "./headers.ts";
 import type { PeerClient } from "./peer-request.ts";

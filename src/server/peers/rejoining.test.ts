@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { SimClock } from "../../../test/support/harness/sim-clock.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
-import type { LocalData } from "../../core/recovery/index.ts";
+import type { LocalData } from "../../core/startup/index.ts";
 import type { StartPlan } from "../bootstrap/index.ts";
 import { loadServerConfig } from "../config/index.ts";
 import { PeerClient } from "./index.ts";

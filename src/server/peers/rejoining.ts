@@ -16,6 +16,7 @@ import {
   encodeMessage,
   MessageType,
 } from "../../core/raft/index.ts";
+import { confChangeOf } from "../../core/replica/index.ts";
 import {
   isReplaced,
   type LocalData,
@@ -23,8 +24,7 @@ import {
   REJOIN_INTERVAL_SECONDS,
   type StartupStep,
   startupStep,
-} from "../../core/recovery/index.ts";
-import { confChangeOf } from "../../core/replica/index.ts";
+} from "../../core/startup/index.ts";
 import { createHostLookup } from "../../platform/host-lookup.ts";
 import type { FoundingOptions, LocalDisk, Rejoining, StartPlan } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/index.ts";

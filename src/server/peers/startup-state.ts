@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { InitialCluster } from "../../core/recovery/index.ts";
+import type { InitialCluster } from "../../core/startup/index.ts";
 import { bootstrapCluster, type InitialMember } from "../../member/index.ts";
 import { hexId, parseHexId } from "./headers.ts";
 

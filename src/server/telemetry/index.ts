@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+export { collectBackups } from "./backup-metrics.ts";
 /**
  * Observability: log lines in etcd's format, and metrics under its names.
  *

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
-import { prefixEnd } from "../../cli/key-range.ts";
+import { prefixEnd } from "../../base/key-range.ts";
 import { type Access, callOptions } from "../access.ts";
 import type { KeyRow } from "./key-folder.ts";
 

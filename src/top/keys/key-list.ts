@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
-import { prefixEnd } from "../../cli/key-range.ts";
+import { prefixEnd } from "../../base/key-range.ts";
 import type { Access, KeyRange } from "../access.ts";
 import { ListCursor } from "../list-cursor.ts";
 import { type Row, row, type Size } from "../row.ts";

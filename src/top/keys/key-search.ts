@@ -2,7 +2,7 @@
 
 import { compareBytes } from "../../base/bytes.ts";
 import { folderCut } from "../../base/folder-sizes.ts";
-import { behind, prefixEnd } from "../../cli/key-range.ts";
+import { behind, prefixEnd } from "../../base/key-range.ts";
 import type { Access, KeyRange } from "../access.ts";
 import { readNames } from "./key-folder.ts";
 

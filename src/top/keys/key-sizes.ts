@@ -3,10 +3,10 @@
 import { binaryString } from "../../base/binary-string.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { FolderSizes, folderCut, type Size } from "../../base/folder-sizes.ts";
-import { failureText } from "../../cli/failures/failure-text.ts";
-import { behind } from "../../cli/key-range.ts";
-import { clusterSource, readingOptions } from "../../cli/keys/cluster-source.ts";
+import { behind } from "../../base/key-range.ts";
+import { failureText } from "../../client/failure-text.ts";
 import type { Client } from "../../client/index.ts";
+import { clusterSource, readingOptions } from "../../recovery/history/cluster-source.ts";
 import { type Access, ALL_KEYS, CALL_MS, type KeyRange } from "../access.ts";
 
 /** How many rows have a size, and how many keys and folders inside them; others are not kept. */

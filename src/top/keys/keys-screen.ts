@@ -3,7 +3,7 @@
 import type { ByteText } from "../../base/byte-text.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import { folderCut } from "../../base/folder-sizes.ts";
-import { prefixEnd } from "../../cli/key-range.ts";
+import { prefixEnd } from "../../base/key-range.ts";
 import { type Access, ALL_KEYS, type KeyRange } from "../access.ts";
 import { type Change, deletion, edition } from "../changes.ts";
 import { BESIDE_COLUMNS, type Row, type Size, sideBySide } from "../row.ts";

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { ClusterHistory } from "../../cli/keys/cluster-history.ts";
-import type { RevisionTimes } from "../../cli/keys/revision-times.ts";
-import { type KeyVersion, versionsAfter, withTimes } from "../../cli/keys/versions.ts";
 import { type Client, WATCH_BACKLOG_MAX } from "../../client/index.ts";
+import { ClusterHistory } from "../../recovery/history/cluster-history.ts";
+import type { RevisionTimes } from "../../recovery/history/revision-times.ts";
+import { type KeyVersion, versionsAfter, withTimes } from "../../recovery/history/versions.ts";
 import { CALL_MS, type KeyRange } from "../access.ts";
 
 /** The number of versions that are shown. Older ones are omitted. */

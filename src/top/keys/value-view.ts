@@ -3,9 +3,9 @@
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import type { ByteText } from "../../base/byte-text.ts";
-import { failureText } from "../../cli/failures/failure-text.ts";
 import { kubernetesLines } from "../../cli/values/kubernetes-view.ts";
 import { type Form, formsOf, storedLines } from "../../cli/values/value-lines.ts";
+import { failureText } from "../../client/failure-text.ts";
 import { type Access, callOptions } from "../access.ts";
 import { ListCursor } from "../list-cursor.ts";
 import { type Row, row, type Size } from "../row.ts";

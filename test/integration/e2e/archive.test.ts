@@ -13,8 +13,8 @@ import {
 import { basename, join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { expect, test, vi } from "vitest";
-import { listArchive } from "../../../src/backup-layout/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { listArchive } from "../../../src/recovery/files/index.ts";
 import { metricsText } from "../../support/harness/metrics.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { startMember } from "../flags/started-member.ts";

@@ -13,12 +13,12 @@ import {
 import { basename, join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { originRecordName } from "../../../src/member/index.ts";
 import {
   archiveSegmentName,
   backupNameWith,
   objectRecordName,
-} from "../../../src/backup-layout/index.ts";
-import { originRecordName } from "../../../src/member/index.ts";
+} from "../../../src/recovery/files/index.ts";
 import { prepareVolume } from "../../../src/statefulset/prepare.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { readMetric } from "../../support/harness/metrics.ts";

@@ -16,9 +16,9 @@ import {
   WatchService,
 } from "../../../src/api/gen/etcdserverpb.ts";
 import { LockService } from "../../../src/api/gen/v3lockpb.ts";
-import { listArchive } from "../../../src/backup-layout/index.ts";
 import { ctlProgram } from "../../../src/commands/ctl/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { listArchive } from "../../../src/recovery/files/index.ts";
 import { memoryOf } from "../../stress/soak/server-stats.ts";
 import { TestAuthority } from "../../support/harness/certificates.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";

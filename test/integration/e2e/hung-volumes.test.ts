@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { backupName, recordPath, recordsDirectory } from "../../../src/backup-layout/index.ts";
+import { backupName, recordPath, recordsDirectory } from "../../../src/recovery/files/index.ts";
 import { hangingFile } from "../../support/harness/hanging-file.ts";
 import { metricsText } from "../../support/harness/metrics.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";

@@ -8,6 +8,9 @@ import { linkSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterService, KVService } from "../../../src/api/gen/etcdserverpb.ts";
+import type { RecordedBackup } from "../../../src/core/archive/index.ts";
+import { originRecordName, writeOrigin } from "../../../src/member/index.ts";
+import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import {
   archiveSegmentName,
   backupNameWith,
@@ -15,10 +18,7 @@ import {
   listBackups,
   recordsDirectory,
   writeRecord,
-} from "../../../src/backup-layout/index.ts";
-import type { RecordedBackup } from "../../../src/core/archive/index.ts";
-import { originRecordName, writeOrigin } from "../../../src/member/index.ts";
-import { NodeDisk } from "../../../src/platform/node-disk.ts";
+} from "../../../src/recovery/files/index.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";

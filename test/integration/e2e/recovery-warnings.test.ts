@@ -3,14 +3,14 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { utilProgram } from "../../../src/commands/util/index.ts";
+import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import {
   archiveSegmentName,
   listArchive,
   snapshotMarkerDirectory,
-} from "../../../src/backup-layout/index.ts";
-import { WARNING_LEASES_MAX } from "../../../src/cli/keys/undo-plan.ts";
-import { utilProgram } from "../../../src/commands/util/index.ts";
-import { NodeDisk } from "../../../src/platform/node-disk.ts";
+} from "../../../src/recovery/files/index.ts";
+import { WARNING_LEASES_MAX } from "../../../src/recovery/undo/undo-plan.ts";
 import { readMetric } from "../../support/harness/metrics.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { runOwn } from "../golden/run-ctl.ts";

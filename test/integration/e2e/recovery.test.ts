@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the model in test/sim/recovery takes for granted, with real members in this process.
+// What the model in test/sim/startup takes for granted, with real members in this process.
 
 import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

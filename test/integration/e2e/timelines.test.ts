@@ -5,14 +5,14 @@ import { cpSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } fro
 import { basename, join } from "node:path";
 import { generateHybridIdentity, identityToRecipient } from "age-encryption";
 import { expect, test, vi } from "vitest";
+import { decodeSegment, encodeSegment } from "../../../src/core/archive/index.ts";
+import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { createSha256 } from "../../../src/platform/sha256.ts";
 import {
   archiveSegmentName,
   listArchive,
   type SegmentFile,
-} from "../../../src/backup-layout/index.ts";
-import { decodeSegment, encodeSegment } from "../../../src/core/archive/index.ts";
-import { NodeDisk } from "../../../src/platform/node-disk.ts";
-import { createSha256 } from "../../../src/platform/sha256.ts";
+} from "../../../src/recovery/files/index.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { archivedCluster } from "./archived-cluster.ts";
 import { archivedMember, connected, PATIENCE, restored, snapshot } from "./archived-member.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { Permission, Permission_Type } from "../../../src/api/gen/authpb.ts";
-import { prefixEnd } from "../../../src/cli/key-range.ts";
+import { prefixEnd } from "../../../src/base/key-range.ts";
 
 const { READ, READWRITE } = Permission_Type;
 

@@ -3,7 +3,7 @@
 import { basename, dirname } from "node:path";
 import type { Disk } from "../../../src/base/contracts/disk.ts";
 import { BucketError } from "../../../src/platform/s3-error.ts";
-import type { BucketMirrorOptions } from "../../../src/server/backups/bucket-mirror.ts";
+import type { BucketMirrorOptions } from "../../../src/recovery/save/bucket-mirror.ts";
 import { SimDisk } from "../../support/harness/sim-disk.ts";
 
 export const BUCKET_URL = "s3://bucket";

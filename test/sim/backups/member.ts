@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { basename } from "node:path";
-import { positionInName, segmentAt } from "../../../src/backup-layout/index.ts";
 import { silentLogger as logger } from "../../../src/base/contracts/logger.ts";
 import { BucketLag, type LogEnd } from "../../../src/core/archive/index.ts";
 import { createSha256 as digest } from "../../../src/platform/sha256.ts";
 import { systemTimers as timers } from "../../../src/platform/system-timers.ts";
-import { ArchiveWriter } from "../../../src/server/backups/archive-writer.ts";
-import { BackupDirectory } from "../../../src/server/backups/backup-directory.ts";
-import type { BackupChunk, BackupSource } from "../../../src/server/backups/backup-store.ts";
-import { Backups } from "../../../src/server/backups/backups.ts";
-import { BucketMirror } from "../../../src/server/backups/bucket-mirror.ts";
-import { BucketPosition } from "../../../src/server/backups/bucket-position.ts";
-import type { BucketParent } from "../../../src/server/backups/bucket-process.ts";
-import { BucketUploads } from "../../../src/server/backups/bucket-uploads.ts";
-import { BackupStatus, TimelineFile } from "../../../src/server/backups/index.ts";
-import { MemberTimeline } from "../../../src/server/backups/member-timeline.ts";
-import { OwnLog } from "../../../src/server/backups/own-log.ts";
-import { Retention } from "../../../src/server/backups/retention.ts";
+import { positionInName, segmentAt } from "../../../src/recovery/files/index.ts";
+import { ArchiveWriter } from "../../../src/recovery/save/archive-writer.ts";
+import { BackupDirectory } from "../../../src/recovery/save/backup-directory.ts";
+import type { BackupChunk, BackupSource } from "../../../src/recovery/save/backup-store.ts";
+import { Backups } from "../../../src/recovery/save/backups.ts";
+import { BucketMirror } from "../../../src/recovery/save/bucket-mirror.ts";
+import { BucketPosition } from "../../../src/recovery/save/bucket-position.ts";
+import type { BucketParent } from "../../../src/recovery/save/bucket-process.ts";
+import { BucketUploads } from "../../../src/recovery/save/bucket-uploads.ts";
+import { BackupStatus, TimelineFile } from "../../../src/recovery/save/index.ts";
+import { MemberTimeline } from "../../../src/recovery/save/member-timeline.ts";
+import { OwnLog } from "../../../src/recovery/save/own-log.ts";
+import { Retention } from "../../../src/recovery/save/retention.ts";
 import { BUCKET_URL, type SimBucket } from "./bucket.ts";
 import { type Machine, PATHS, type SimCluster } from "./cluster.ts";
 

@@ -5,14 +5,14 @@
 
 import { basename } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { backupTime, positionInName, segmentAt } from "../../../src/backup-layout/index.ts";
 import { fingerprintOf, REVISIONS_AHEAD } from "../../../src/core/archive/index.ts";
 import { originPath, writeOrigin } from "../../../src/member/index.ts";
-import { readCatalog } from "../../../src/offline/archive/catalog.ts";
-import { chainsTo } from "../../../src/offline/archive/choose-base.ts";
-import { chooseTimeline } from "../../../src/offline/archive/choose-timeline.ts";
-import { filesToPrune } from "../../../src/offline/archive/prune-timeline.ts";
-import { OfflineError } from "../../../src/offline/errors.ts";
+import { backupTime, positionInName, segmentAt } from "../../../src/recovery/files/index.ts";
+import { readCatalog } from "../../../src/recovery/read/catalog.ts";
+import { chainsTo } from "../../../src/recovery/read/choose-base.ts";
+import { chooseTimeline } from "../../../src/recovery/read/choose-timeline.ts";
+import { filesToPrune } from "../../../src/recovery/read/prune-timeline.ts";
+import { OfflineError } from "../../../src/store-conversion/errors.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { SimClock } from "../../support/harness/sim-clock.ts";
 import { SimDisk } from "../../support/harness/sim-disk.ts";

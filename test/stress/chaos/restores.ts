@@ -3,9 +3,9 @@
 import { execFile } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { listArchive, listBackups, positionInName } from "../../../src/backup-layout/index.ts";
 import { withSnapshotKeys } from "../../../src/offline/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { listArchive, listBackups, positionInName } from "../../../src/recovery/files/index.ts";
 import type { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import type { EventLog } from "./event-log.ts";

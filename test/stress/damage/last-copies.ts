@@ -11,7 +11,7 @@ import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { errorText } from "../../../src/base/error-text.ts";
 import { sha1 } from "../../../src/base/sha1.ts";
 import { futureVoterId } from "../../../src/core/membership/index.ts";
-import { REJOINS_PER_DAY_MAX } from "../../../src/core/recovery/index.ts";
+import { REJOINS_PER_DAY_MAX } from "../../../src/core/startup/index.ts";
 import { dataPaths } from "../../../src/member/index.ts";
 import type { RecoverRequest } from "../../../src/offline/recover/recover.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";

@@ -7,10 +7,10 @@ import { type Call, command } from "../../../cli/command.ts";
 import { attemptReporter, commandDeadline, durationMs, printAnswer } from "../../../cli/connect.ts";
 import { type EndpointSession, openEndpointSession } from "../../../cli/ctl/endpoints.ts";
 import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
-import { failureText } from "../../../cli/failures/failure-text.ts";
 import type { EndpointHealth } from "../../../cli/print/printable.ts";
 import { healthLine } from "../../../cli/print/simple.ts";
 import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
+import { failureText } from "../../../client/failure-text.ts";
 import { Client, RpcError } from "../../../client/index.ts";
 
 export const endpointHealth = command({

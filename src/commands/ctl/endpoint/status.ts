@@ -7,10 +7,10 @@ import { type Call, command } from "../../../cli/command.ts";
 import { commandDeadline, printAnswer, withClient } from "../../../cli/connect.ts";
 import { type EndpointSession, openEndpointSession } from "../../../cli/ctl/endpoints.ts";
 import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
-import { failureText } from "../../../cli/failures/failure-text.ts";
 import { knowsNoLeader } from "../../../cli/failures/no-leader.ts";
 import type { EndpointStatus } from "../../../cli/print/printable.ts";
 import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
+import { failureText } from "../../../client/failure-text.ts";
 import { type Client, type ClientOptions, RpcError } from "../../../client/index.ts";
 
 export const endpointStatus = command({

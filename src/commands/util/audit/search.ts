@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { encodeText } from "../../../base/byte-text.ts";
+import { prefixRange } from "../../../base/key-range.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { int64Flag, listFlag, textFlag } from "../../../cli/flags/flag.ts";
 import { endInTime, pointInTime } from "../../../cli/flags/point-in-time.ts";
-import { prefixRange } from "../../../cli/key-range.ts";
 import { structuredFormat } from "../../../cli/util/findings.ts";
 import {
   AuditFileError,

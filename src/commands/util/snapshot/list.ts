@@ -8,11 +8,11 @@ import { outputFormat } from "../../../cli/flags/output-format.ts";
 import { drawTable } from "../../../cli/print/table.ts";
 import { ageText, utcText } from "../../../cli/util/backup-text.ts";
 import { offline } from "../../../cli/util/database.ts";
-import { type Catalog, readCatalog } from "../../../offline/archive/catalog.ts";
-import { type Coverage, coverageOf } from "../../../offline/archive/recorded.ts";
-import { pointText } from "../../../offline/archive/target.ts";
-import { type BackupInfo, isTruncated } from "../../../offline/backups.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
+import { type BackupInfo, isTruncated } from "../../../recovery/read/backups.ts";
+import { type Catalog, readCatalog } from "../../../recovery/read/catalog.ts";
+import { type Coverage, coverageOf } from "../../../recovery/read/recorded.ts";
+import { pointText } from "../../../recovery/read/target.ts";
 
 const TITLES = [
   "file",

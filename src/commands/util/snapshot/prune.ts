@@ -6,10 +6,10 @@ import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { boolFlag, durationFlag, textFlag } from "../../../cli/flags/flag.ts";
 import { offline, offlineNow } from "../../../cli/util/database.ts";
-import { deleteObjects } from "../../../offline/archive/bucket-listing.ts";
-import { readCatalog } from "../../../offline/archive/catalog.ts";
-import { filesToPrune } from "../../../offline/archive/prune-timeline.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
+import { deleteObjects } from "../../../recovery/read/bucket-listing.ts";
+import { readCatalog } from "../../../recovery/read/catalog.ts";
+import { filesToPrune } from "../../../recovery/read/prune-timeline.ts";
 
 export const prune = command({
   words: ["snapshot", "prune"],

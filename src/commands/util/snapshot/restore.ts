@@ -22,8 +22,6 @@ import {
   sourceLines,
   timelineWarnings,
 } from "../../../cli/util/restore-source.ts";
-import { readIdentities } from "../../../offline/archive/identities.ts";
-import { type Target, targetText } from "../../../offline/archive/target.ts";
 import type { RestoreNote } from "../../../offline/build/restore-build.ts";
 import {
   bumpAbove,
@@ -36,6 +34,8 @@ import {
 import { restoreToFile } from "../../../offline/restore-file.ts";
 import { createHostLookup } from "../../../platform/host-lookup.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
+import { readIdentities } from "../../../recovery/read/identities.ts";
+import { type Target, targetText } from "../../../recovery/read/target.ts";
 
 const MAP_BYTES = 10_737_418_240n;
 

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The decisions of automatic recovery: whether a member resumes, bootstraps, rejoins or waits, and which
+ * restored members belong together.
+ *
+ * Invariants: ADR 27 and 47. `test/sim/startup` explores these functions exhaustively.
+ *
+ * Not here: collecting the evidence (`server/peers/rejoining`, `server/bootstrap/local-data`), moving
+ * files (`server/bootstrap/rejoin`), promotion (`core/membership/future-voter`).
+ */
+export {
+  compareEnds,
+  type EntryId,
+  endOf,
+  hasAllCommitted,
+  planRecovery,
+  type RecoveryPlan,
+} from "./recovery-plan.ts";
+export { areOthersQuorum, REJOIN_INTERVAL_SECONDS, REJOINS_PER_DAY_MAX } from "./rejoin.ts";
+export { canOthersServe, type RepairView, repairStep } from "./repair.ts";
+export { isSameOrigin, restoredClusterId } from "./restore.ts";
+export { isReplaced, startupStep } from "./startup.ts";
+export type { InitialCluster, LocalData, PeerReport, StartupStep } from "./startup-view.ts";
+export { needsWholeCheck } from "./store-check.ts";

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/** Regular backups. */
+export interface BackupConfig {
+  readonly directory: string;
+  readonly intervalMs: number;
+  /** Number of files that are kept. */
+  readonly keep: number;
+  /** Runs in a shell for each new file; empty for none. */
+  readonly command: string;
+  /** The URL to which all files are uploaded; empty for none. */
+  readonly bucket: string;
+  /** Undefined without `--archive`. */
+  readonly archiveIntervalMs: number | undefined;
+  /** Public keys of age to which all files are encrypted; empty for no encryption. */
+  readonly recipients: readonly string[];
+  /** Whether `--backup-recipients` was given blank, which must not turn encryption off. */
+  readonly hasBlankRecipients?: boolean;
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The names and records of the files in a backup directory, its archive and a bucket. The server and
+// `etcdx backup` write them, and the offline program reads them.
+
+export {
+  ARCHIVE_NAME,
+  archiveDirectory,
+  archiveSegmentName,
+  listArchive,
+  type SegmentFile,
+  segmentAt,
+  segmentNamesFrom,
+  snapshotMarkerDirectory,
+} from "./archive-files.ts";
+export type { BackupConfig } from "./backup-config.ts";
+export {
+  backupName,
+  backupNameWith,
+  backupsAmong,
+  backupTime,
+  ENCRYPTED_SUFFIX,
+  isEncrypted,
+  isEncryptedFile,
+  objectRecordIn,
+  objectRecordName,
+  positionInName,
+} from "./backup-files.ts";
+export {
+  databasePosition,
+  listBackups,
+  RECORDS_NAME,
+  readRecord,
+  recordPath,
+  recordsDirectory,
+  snapshotRevision,
+  storedHash,
+  uncheckedRecord,
+  uploadName,
+  writeRecord,
+} from "./backup-records.ts";

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { KeyValue } from "../../api/gen/mvccpb.ts";
+import { binaryString } from "../../base/binary-string.ts";
+import { compareBytes, copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
+import type { Disk } from "../../base/contracts/disk.ts";
+import { invariant } from "../../base/invariant.ts";
+import type { ReportProgress } from "../../store-conversion/progress.ts";
+import { latestRevisionAt } from "./absence.ts";
+import type { ArchiveSource } from "./choose-timeline.ts";
+import type { KeyEvent } from "./key-event.ts";
+import { openReplay, type Replay, type Replayed, type TakeEvent } from "./replay-archive.ts";
+import type { Target } from "./target.ts";
+
+const PAGE = { rows: 10_000, pairs: 2000, bytes: 2 << 20 };
+const NO_END = Uint8Array.of(0);
+
+export interface Span {
+  readonly key: Uint8Array;
+  /** Undefined for no end. */
+  readonly end: Uint8Array | undefined;
+}
+
+export interface StepQuery extends Span {
+  readonly until: Target;
+  /** `previous`: no values, except in `KeyEvent.previous` of each key's first change. */
+  readonly content: "keys" | "values" | "previous";
+}
+
+/** A position in an archive: the keys there, and the changes that follow. */
+export class ArchiveCursor {
+  readonly #disk: Disk;
+  readonly #report: ReportProgress;
+  #opened: { readonly replay: Replay; readonly source: ArchiveSource } | undefined;
+  /** The keys whose previous pair has been returned. */
+  readonly #seen = new Set<string>();
+
+  constructor(disk: Disk, report: ReportProgress) {
+    this.#disk = disk;
+    this.#report = report;
+  }
+
+  /** Moves to the source's target. The directory is replaced with its store. */
+  async open(source: ArchiveSource, directory: string): Promise<Replayed> {
+    await this.close();
+    this.#disk.removeTree(directory);
+    const { replay, target } = await openReplay(this.#disk, source, directory, this.#report);
+    this.#opened = { replay, source };
+    return target;
+  }
+
+  async close(): Promise<void> {
+    const opened = this.#opened;
+    this.#opened = undefined;
+    this.#seen.clear();
+    await opened?.replay.close({ commits: false });
+  }
+
+  /** The first pairs of a span; none at its end. */
+  pairs({ key, end }: Span, keysOnly: boolean): KeyValue[] {
+    const { store, reached } = this.#open.replay;
+    const options = { revision: reached.revision, keysOnly, holds: false };
+    const reader = store.reader(key, end ?? NO_END, options);
+    invariant(typeof reader === "object", "a replay has the revision that it has reached");
+    while (!reader.done) {
+      const kvs = reader.read(PAGE);
+      invariant(kvs !== "compacted", "nothing compacts between two steps of a replay");
+      if (kvs.length > 0) return kvs.map(({ bytes }) => pairOf(bytes));
+    }
+    return [];
+  }
+
+  lastPut(): KeyValue | undefined {
+    const event = this.#open.replay.lastPut;
+    return event && pairOf(event.kv);
+  }
+
+  /** Moves on by at most one segment, and returns its changes in the span. */
+  async step({ key: from, end, until, content }: StepQuery) {
+    const { replay } = this.#open;
+    const events: KeyEvent[] = [];
+    const take: TakeEvent = ({ key, kind, kv: bytes, main }, { unixMs, earliestMs }) => {
+      if (compareBytes(key, from) < 0 || (end && compareBytes(key, end) >= 0)) return;
+      const kv = content === "values" ? pairOf(bytes) : withoutValue(bytes);
+      const previous = content === "previous" ? this.#firstPrevious(key, main) : undefined;
+      const isLate = earliestMs !== undefined;
+      events.push({ kv, previous, isDeleted: kind === "delete", timeMs: unixMs, isLate });
+    };
+    const outcome = await replay.step(until, take);
+    // The changes of a segment that has failed its check may be wrong.
+    return { outcome, events: outcome === "more" ? events : [], reached: replay.reached };
+  }
+
+  /** The highest revision that the cluster can have had at a time, which the cursor has reached. */
+  latestRevisionAt(target: Target): Promise<number> {
+    const { replay, source } = this.#open;
+    return latestRevisionAt(this.#disk, { ...source, target }, replay.reached);
+  }
+
+  #firstPrevious(key: Uint8Array, revision: number): KeyValue | undefined {
+    const name = binaryString(key);
+    if (this.#seen.has(name)) return undefined;
+    this.#seen.add(name);
+    const bytes = this.#open.replay.store.getAt(key, revision - 1);
+    return bytes && pairOf(bytes);
+  }
+
+  get #open() {
+    invariant(this.#opened !== undefined, "the archive is open");
+    return this.#opened;
+  }
+}
+
+/** A message to another thread would copy the whole buffer behind a view. */
+function pairOf(bytes: Uint8Array): KeyValue {
+  return KeyValue.decode(copyBytes(bytes));
+}
+
+function withoutValue(bytes: Uint8Array): KeyValue {
+  const kv = KeyValue.decode(bytes);
+  return { ...kv, key: copyBytes(kv.key), value: EMPTY_BYTES };
+}

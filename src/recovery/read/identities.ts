@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { closeSync, openSync, readSync } from "node:fs";
+import { systemErrorText } from "../../base/system-error.ts";
+import { encodingOf } from "../../base/text-encoding.ts";
+import { ageKeyKind } from "../../platform/age-keys.ts";
+import { OfflineError } from "../../store-conversion/errors.ts";
+
+const FILE_BYTES_MAX = 1024 * 1024;
+const STDIN = ["-", "/dev/stdin"];
+
+/** The private keys in an identity file of age; none for an empty path. Errors never quote it. */
+export function readIdentities(path: string): string[] {
+  if (path === "") return [];
+  const lines = textOf(path).split(/[\r\n]+/);
+  const keys = lines.map((line) => line.trim()).filter((line) => /^[^#]/.test(line));
+  if (keys.length > 0 && keys.every((key) => ageKeyKind(key) === "private")) return keys;
+  const isLocked = /^(age-encryption\.org|-----BEGIN AGE)/.test(keys[0] ?? "");
+  if (keys.length === 0)
+    throw new OfflineError(`${path} is not an identity file of age: it has no key`);
+  const cause = isLocked
+    ? "it is encrypted; decrypt it with age -d first"
+    : keys.some((key) => ageKeyKind(key) === "public")
+      ? "it has a public key; use the file that age-keygen wrote"
+      : "each line must be a comment or a key that starts with AGE-SECRET-KEY-1";
+  throw new OfflineError(`${path} is not an identity file of age: ${cause}`);
+}
+
+/** Reads in sequence, since the file may be a pipe. */
+function textOf(path: string): string {
+  try {
+    const bytes = Buffer.alloc(FILE_BYTES_MAX);
+    // A socket, as ssh may pass, cannot be opened by its path.
+    const file = STDIN.includes(path) ? 0 : openSync(path, "r");
+    let length = 0;
+    try {
+      for (let count = 1; count > 0 && length < bytes.length; length += count)
+        count = readSync(file, bytes, length, bytes.length - length, null);
+    } finally {
+      if (file !== 0) closeSync(file);
+    }
+    return new TextDecoder(encodingOf(bytes.subarray(0, length))).decode(bytes.subarray(0, length));
+  } catch (cause) {
+    throw new OfflineError(`cannot read --identity ${path}: ${systemErrorText(cause)}`, { cause });
+  }
+}
