@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { CommandReporter } from "./failures/command-reporter.ts";
 import type { Flags, FlagValues } from "./flags/flag.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 
@@ -21,6 +22,8 @@ export interface Call {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly terminal: Terminal;
   readonly program: Program;
+  /** Receives what the command cannot vouch for. */
+  readonly reporter: CommandReporter;
 }
 
 /** Runs a command and returns its exit code. */

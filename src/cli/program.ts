@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { goQuote } from "../base/go-quote.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import type { Command, Program } from "./command.ts";
 import { allFlags, findCommand, firstWord, suggestions } from "./command-tree.ts";
+import { CommandReporter } from "./failures/command-reporter.ts";
 import { CommandFailure, ExitCode } from "./failures/exit-code.ts";
 import { UsageFailure } from "./failures/usage-failure.ts";
 import { flagHint } from "./flags/described-flags.ts";
@@ -58,9 +60,9 @@ export async function runProgram(
     return ExitCode.success;
   }
   const { run } = command;
-  return runAction(program, command, surroundings, () =>
-    run({ values, positional, countAtDash, words, program, ...surroundings }),
-  );
+  const reporter = new CommandReporter(terminal, values);
+  const call = { values, positional, countAtDash, words, program, reporter, ...surroundings };
+  return runAction(program, command, surroundings, async () => reporter.exitCode(await run(call)));
 }
 
 async function runAction(
@@ -73,7 +75,7 @@ async function runAction(
   try {
     return await action();
   } catch (error) {
-    if (!(error instanceof CommandFailure)) {
+    if (!(error instanceof OperatingError)) {
       throw new Error(`${command.words.join(" ")}: internal error`, { cause: error });
     }
     if (error instanceof UsageFailure) {
@@ -85,7 +87,7 @@ async function runAction(
     if (isPersonHelped(program, terminal)) {
       (await import("./failures/advice.ts")).tellAdviceOn(terminal, error);
     }
-    return error.exitCode;
+    return error instanceof CommandFailure ? error.exitCode : ExitCode.error;
   }
 }
 

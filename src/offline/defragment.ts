@@ -6,9 +6,9 @@
 
 import { join } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import { CorruptionError, lmdbFormat } from "../core/backend/index.ts";
 import { systemClock } from "../platform/system-clock.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
 import { rebuildDerivedTables } from "../store-conversion/index.ts";
 import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import { REMEDY_RESTORE } from "./finding.ts";
@@ -31,7 +31,7 @@ export interface DefragmentHooks extends BuildHooks {
 }
 
 /**
- * Rejects with an `OfflineError` on failure, or with a `StoppedError` when aborted. `build` copies
+ * Rejects with an `OperatingError` on failure, or with a `StoppedError` when aborted. `build` copies
  * an etcd database.
  */
 export async function defragmentMember(
@@ -55,7 +55,7 @@ export async function rebuildMemberIndex(
 ): Promise<void> {
   await withStoppedMember(disk, request, async ({ kind, path, paths }) => {
     if (kind === "go") {
-      throw new OfflineError(
+      throw new OperatingError(
         `${path} is a database of etcd, which stores no index; omit --rebuild-index`,
       );
     }
@@ -67,7 +67,7 @@ export async function rebuildMemberIndex(
     } catch (cause) {
       if (!(cause instanceof CorruptionError)) throw cause;
       const text = `the rows of ${paths.storeFile} are corrupt: ${cause.message}; ${REMEDY_RESTORE}`;
-      throw new OfflineError(text, { cause });
+      throw new OperatingError(text, { cause });
     }
     hooks.done(path, before, size());
   });

@@ -3,12 +3,12 @@
 import { basename } from "node:path";
 import { DiskError } from "../base/contracts/disk.ts";
 import { errorText } from "../base/error-text.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import { systemText } from "../base/system-error.ts";
 import { BoltError } from "../core/bolt/index.ts";
 import { EtcdDbError } from "../core/etcd-db/index.ts";
 import { WalError } from "../core/wal/index.ts";
 import { LockHeldError } from "../platform/file-lock.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
 
 /** Absolute paths with the user's own form of them. */
 export type Spelling = readonly (readonly [path: string, given: string])[];
@@ -34,7 +34,7 @@ export function describeFailure(cause: unknown, spelling: Spelling): unknown {
     const text = systemText(cause.code) ?? errorText(cause.cause);
     const fix = FIXES[cause.code ?? ""];
     const what = `${cause.operation} ${spell(cause.path, spelling)}: ${text}`;
-    return new OfflineError(fix === undefined ? what : `${what}; ${fix}`, { cause });
+    return new OperatingError(fix === undefined ? what : `${what}; ${fix}`, { cause });
   }
   if (cause instanceof BoltError) {
     const page = cause.page === undefined ? "" : `page ${cause.page}: `;
@@ -45,13 +45,13 @@ export function describeFailure(cause: unknown, spelling: Spelling): unknown {
     return corruptionFailure(cause, `${place}: ${cause.problem}`);
   }
   if (cause instanceof WalError || cause instanceof LockHeldError) {
-    return new OfflineError(cause.message, { cause });
+    return new OperatingError(cause.message, { cause });
   }
   return cause;
 }
 
-function corruptionFailure(cause: Error, text: string): OfflineError {
-  return new OfflineError(`invalid database: ${text}; use another copy of it`, { cause });
+function corruptionFailure(cause: Error, text: string): OperatingError {
+  return new OperatingError(`invalid database: ${text}; use another copy of it`, { cause });
 }
 
 function spell(path: string, spelling: Spelling): string {

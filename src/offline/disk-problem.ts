@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { DiskError } from "../base/contracts/disk.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
+import { OperatingError } from "../base/operating-error.ts";
 
-/** Runs disk operations; errors of the system become `OfflineError`s. */
+/** Runs disk operations; errors of the system become `OperatingError`s. */
 export function attempt<T>(action: () => T): T {
   try {
     return action();
   } catch (cause) {
     if (!(cause instanceof DiskError)) throw cause;
-    throw new OfflineError(`${diskProblem(cause)}; ${diskRemedy(cause)}`, { cause });
+    throw new OperatingError(`${diskProblem(cause)}; ${diskRemedy(cause)}`, { cause });
   }
 }
 

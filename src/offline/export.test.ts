@@ -6,10 +6,10 @@ import { expect, test } from "vitest";
 import { type Fault, FaultyDisk } from "../../test/support/harness/faulty-disk.ts";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { sampleOf } from "../../test/support/harness/thorough.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import { dataPaths } from "../member/index.ts";
 import { FileLock } from "../platform/file-lock.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
 import { buildExported } from "./build/export-build.ts";
 import { describeFailure } from "./describe-failure.ts";
 import { exportMember } from "./export.ts";
@@ -37,7 +37,7 @@ async function refusal(folder: string, changes: { dataDir?: string; target?: str
   const error: unknown = await exportMember(disk, request, outside).catch(
     (cause: unknown) => cause,
   );
-  expect(error).toBeInstanceOf(OfflineError);
+  expect(error).toBeInstanceOf(OperatingError);
   expect(readdirSync(folder)).toEqual(before);
   return String(error);
 }
@@ -92,7 +92,7 @@ test.each(
   const problem: unknown = await buildExported(new FaultyDisk(disk, fault), order, () => {}).catch(
     (cause: unknown) => describeFailure(cause, []),
   );
-  expect(problem).toBeInstanceOf(OfflineError);
+  expect(problem).toBeInstanceOf(OperatingError);
   expect(String(problem)).toMatch(
     /target.*: no space left on device; free some disk space and try again$/,
   );

@@ -2,11 +2,11 @@
 
 import { join, resolve } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import { QUOTA_BYTES_DEFAULT } from "../core/quota/index.ts";
 import { Wal } from "../core/wal/index.ts";
 import { type DataPaths, dataPaths } from "../member/index.ts";
 import { lockMemberDirectory } from "../platform/data-directory-lock.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
 import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import { membersIn } from "./build/store-database.ts";
 import type { StorageVersion } from "./build/version-edits.ts";
@@ -33,7 +33,7 @@ const TOKEN = "etcd-cluster";
 
 /**
  * Creates an etcd data directory from a stopped member. It gets its name when it is complete and
- * durable; the member's own files are unchanged. Rejects with an `OfflineError` on failure, or with
+ * durable; the member's own files are unchanged. Rejects with an `OperatingError` on failure, or with
  * a `StoppedError` when aborted; either leaves no files.
  */
 export async function exportMember(
@@ -51,7 +51,7 @@ export async function exportMember(
   ];
   try {
     if (!isEmptyOrAbsent(disk, target)) {
-      throw new OfflineError(
+      throw new OperatingError(
         `${request.target} already exists and is not empty; set --to to another directory`,
       );
     }
@@ -83,13 +83,13 @@ export function quotaWarning(disk: Disk, target: string): string | undefined {
 /** Refuses other directories before anything is changed. */
 function checkSource(disk: Disk, from: DataPaths, { dataDir, isWithoutLog }: ExportRequest): void {
   if (disk.stat(from.data)?.isDirectory !== true) {
-    throw new OfflineError(
+    throw new OperatingError(
       `${dataDir} is not a directory; set --data-dir to the data directory of a member`,
     );
   }
   if (disk.stat(from.storeFile) === undefined) {
     const isGo = disk.stat(from.goDatabase) !== undefined;
-    throw new OfflineError(
+    throw new OperatingError(
       isGo
         ? `${dataDir} is already a data directory of Go etcd: ` +
             `${join(dataDir, "member/snap/db")}`
@@ -98,7 +98,7 @@ function checkSource(disk: Disk, from: DataPaths, { dataDir, isWithoutLog }: Exp
   }
   requireOneState(disk, from);
   if (isWithoutLog || Wal.exists(disk, from.wal)) return;
-  throw new OfflineError(
+  throw new OperatingError(
     `no WAL in ${from.wal}; set --wal-dir as for the server or, if the WAL is lost, ` +
       "--without-log",
   );
@@ -113,7 +113,7 @@ async function exportStore(
 ): Promise<void> {
   const [member, ...others] = membersIn(disk, storeFile);
   if (member === undefined || others.length > 0) {
-    throw new OfflineError(
+    throw new OperatingError(
       `the store lists ${member === undefined ? 0 : others.length + 1} members, and only the ` +
         "WAL tells which one it belongs to: remove the member from its cluster and add it " +
         `again, or start a new cluster with snapshot restore ${store} --skip-hash-check for ` +

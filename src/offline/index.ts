@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Work on files without a server. Read-only operations never write; errors are `OfflineError`s
+// Work on files without a server. Read-only operations never write; errors are `OperatingError`s
 // whose text is printed unchanged.
 
-export { OfflineError } from "../store-conversion/errors.ts";
 export { checkDirectory, type DirectoryCheck } from "./check/check-directory.ts";
 export {
   type BucketsFile,

@@ -8,6 +8,7 @@ import { META_KEYS } from "../api/storage-schema.ts";
 import type { Disk } from "../base/contracts/disk.ts";
 import { errorText } from "../base/error-text.ts";
 import { invariant } from "../base/invariant.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import { leastVersion } from "../core/apply/index.ts";
 import {
   etcdValue,
@@ -28,7 +29,6 @@ import { BoltReader } from "../core/bolt/index.ts";
 import { editDatabase } from "../core/etcd-db/index.ts";
 import { EntryType } from "../core/raft/index.ts";
 import { lastValidSnapshot, listSegments, readLog } from "../core/wal/index.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
 import { requireSoundStore } from "./sound-store.ts";
 import { type MemberRequest, type StoppedMember, withStoppedMember } from "./stopped-member.ts";
 
@@ -61,7 +61,7 @@ interface MetaRows {
   close(): Promise<void>;
 }
 
-/** Rejects with an `OfflineError` if the change is not allowed or fails. */
+/** Rejects with an `OperatingError` if the change is not allowed or fails. */
 export async function migrateMember(disk: Disk, request: MigrateRequest, tell: Tell) {
   await withStoppedMember(disk, request, async (member) => {
     const meta = member.kind === "go" ? databaseMeta(disk, member) : storeMeta(disk, member);
@@ -88,7 +88,7 @@ async function migrate(
     if (steps.length > 0) await store(meta, target);
     for (const version of steps) tell({ kind: "updated", version });
   } catch (cause) {
-    if (!isForced || !(cause instanceof OfflineError)) throw cause;
+    if (!isForced || !(cause instanceof OperatingError)) throw cause;
     tell({ kind: "forcing", problem: cause.message });
     await store(meta, target);
     tell({ kind: "forced", version: isBelow(target, FIRST_WITH_KEY) ? undefined : target });
@@ -100,7 +100,7 @@ function detect(meta: MetaRows, tell: Tell): StorageVersion {
   if (stored !== undefined) return stored;
   if (meta.get(META_KEYS.term) !== undefined) return OLDEST;
   tell({ kind: "undetected" });
-  throw new OfflineError("missing term information");
+  throw new OperatingError("missing term information");
 }
 
 function checkedSteps(
@@ -112,7 +112,7 @@ function checkedSteps(
   const plan = planMigration(from, to, () => least);
   if (plan.kind === "steps") return plan.steps;
   if (plan.isOtherMajor) tell({ kind: "other-major", from, to });
-  throw new OfflineError(plan.problem);
+  throw new OperatingError(plan.problem);
 }
 
 function store(meta: MetaRows, version: StorageVersion): Promise<void> {
@@ -142,7 +142,7 @@ function readLeastVersion(
     // The spelling of this word is etcd's.
     const problem = `failed to get the lastest snapshot: ${errorText(cause)}`;
     tell({ kind: "unreadable-log", problem });
-    throw new OfflineError(problem, { cause });
+    throw new OperatingError(problem, { cause });
   }
 }
 

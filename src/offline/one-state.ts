@@ -2,9 +2,9 @@
 
 import { META_KEYS } from "../api/storage-schema.ts";
 import type { Disk } from "../base/contracts/disk.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import { BoltReader } from "../core/bolt/index.ts";
 import type { DataPaths } from "../member/index.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
 
 /**
  * Refuses a directory whose store may be outdated because etcd has run on it since. A database in
@@ -19,7 +19,7 @@ export function requireOneState(disk: Disk, { snap, goDatabase }: DataPaths): vo
   } finally {
     file.close();
   }
-  throw new OfflineError(
+  throw new OperatingError(
     `${snap} has both a database of Go etcd (db) and a store of etcdx (store.lmdb); start etcdx ` +
       "server once to establish which one is current, or move the outdated one out of it",
   );

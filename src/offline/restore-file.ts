@@ -3,13 +3,13 @@
 import { mkdtempSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import type { SnapshotJob } from "./build/snapshot-build.ts";
 import { describeFailure, type Spelling } from "./describe-failure.ts";
 
 /**
- * Writes the state at a point of the archive as a snapshot file. Rejects with an `OfflineError` on
+ * Writes the state at a point of the archive as a snapshot file. Rejects with an `OperatingError` on
  * failure, or with a `StoppedError` when aborted; either leaves no files.
  */
 export async function restoreToFile(
@@ -23,9 +23,9 @@ export async function restoreToFile(
   let directory: string | undefined;
   try {
     if (disk.stat(path) !== undefined)
-      throw new OfflineError(`${output} already exists; set --output to a new file`);
+      throw new OperatingError(`${output} already exists; set --output to a new file`);
     if (disk.stat(dirname(path))?.isDirectory !== true)
-      throw new OfflineError(
+      throw new OperatingError(
         `${dirname(output)} is not a directory; create it, or change --output`,
       );
     directory = mkdtempSync(`${path}.unfinished-`);

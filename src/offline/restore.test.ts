@@ -6,12 +6,12 @@ import { expect, test } from "vitest";
 import { type Fault, FaultyDisk } from "../../test/support/harness/faulty-disk.ts";
 import { SeededRandom } from "../../test/support/harness/seeded-random.ts";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import { openLmdbBackend } from "../core/backend/index.ts";
 import { BoltReader, checkBolt } from "../core/bolt/index.ts";
 import { lastValidSnapshot } from "../core/wal/index.ts";
 import { dataPaths } from "../member/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
 import { type buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import { buildRestored } from "./build/restore-build.ts";
 import { checkTargets, type RestoreRequest, restoredMembers, restoreSnapshot } from "./restore.ts";
@@ -62,7 +62,7 @@ async function attempt(
     checkTargets(disk, request);
     await restoreSnapshot(disk, request, members, outside, build);
   } catch (error) {
-    if (!(error instanceof OfflineError)) throw error;
+    if (!(error instanceof OperatingError)) throw error;
     problem = error.message.replaceAll(`${folder}/`, "");
   }
   expect(readFileSync(request.snapshot).equals(bytes)).toBe(true);
@@ -214,10 +214,10 @@ test("members and URLs are held to etcd's rules, in its words", async () => {
     `couldn't find local name "other" in the initial cluster configuration`,
   );
   expect(await problemOf({ initialCluster: "a=ftp://x" })).toBe(
-    "OfflineError: URL scheme must be http, https, unix, or unixs: ftp://x",
+    "OperatingError: URL scheme must be http, https, unix, or unixs: ftp://x",
   );
   expect(await problemOf({ advertisePeerUrls: "nope" })).toBe(
-    "OfflineError: URL scheme must be http, https, unix, or unixs: nope",
+    "OperatingError: URL scheme must be http, https, unix, or unixs: nope",
   );
   expect(await problemOf({ initialCluster: "default=http://localhost:2" })).toContain(
     "--initial-cluster has default=http://localhost:2 but missing from",

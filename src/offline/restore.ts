@@ -4,6 +4,7 @@ import { dirname, join, relative, resolve, sep } from "node:path";
 import { isBucketUrl } from "../base/bucket-url.ts";
 import type { Disk } from "../base/contracts/disk.ts";
 import { goQuote } from "../base/go-quote.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import {
   checkInitialCluster,
   type HostAddress,
@@ -15,7 +16,6 @@ import { createHostLookup } from "../platform/host-lookup.ts";
 import { isEncryptedFile } from "../recovery/files/index.ts";
 import type { ArchiveSource } from "../recovery/read/choose-timeline.ts";
 import { checkHash, MISSING_HASH } from "../store-conversion/check-hash.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
 import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import type { BuildJob } from "./build/build-thread.ts";
 import type { DirectoryFormat, RestoreNote } from "./build/restore-build.ts";
@@ -60,22 +60,22 @@ export interface RestoreRequest {
   readonly storageVersion?: StorageVersion;
 }
 
-/** The members of the new cluster, after etcd's checks. Rejects with an `OfflineError`. */
+/** The members of the new cluster, after etcd's checks. Rejects with an `OperatingError`. */
 export async function restoredMembers(
   request: RestoreRequest,
   addressOf: HostAddress = createHostLookup(),
 ): Promise<InitialMember[]> {
   const cluster = parseInitialCluster(request.initialCluster);
-  if (!cluster.ok) throw new OfflineError(withoutPrefix(cluster.error));
+  if (!cluster.ok) throw new OperatingError(withoutPrefix(cluster.error));
   const advertised = parseMemberUrls(request.advertisePeerUrls.split(","));
-  if (!advertised.ok) throw new OfflineError(advertised.error);
+  if (!advertised.ok) throw new OperatingError(advertised.error);
   const own = {
     name: request.name,
     initialClusterState: "new",
     advertisePeerUrls: advertised.urls,
   };
   const problem = await checkInitialCluster(own, cluster.members, addressOf);
-  if (problem !== undefined) throw new OfflineError(problem);
+  if (problem !== undefined) throw new OperatingError(problem);
   return [...cluster.members].map(([name, urls]) => ({
     name,
     peerUrls: urls.map((url) => url.text),
@@ -94,12 +94,12 @@ export function checkTargets(disk: Disk, { snapshot, dataDir, walDir }: RestoreR
   rejectPipe(snapshot);
   const data = resolve(dataDir);
   if (!isEmptyOrAbsent(disk, data)) {
-    throw new OfflineError(`data-dir ${goQuote(dataDir)} not empty or could not be read`);
+    throw new OperatingError(`data-dir ${goQuote(dataDir)} not empty or could not be read`);
   }
   if (walDir === "" || stat(disk, resolve(walDir)) === undefined) return;
   const [part = ""] = relative(data, resolve(walDir)).split(sep);
   if (leftIn(disk, data).has(part)) return;
-  throw new OfflineError(`wal-dir ${goQuote(walDir)} exists`);
+  throw new OperatingError(`wal-dir ${goQuote(walDir)} exists`);
 }
 
 /** Whether the path is missing, or a directory without relevant files. */
@@ -125,7 +125,7 @@ function stat(disk: Disk, path: string): ReturnType<Disk["stat"]> {
 
 /**
  * Creates the data directory of a new cluster's member from a snapshot. Everything is built beside
- * its target and renamed when it is complete and durable. Rejects with an `OfflineError` on
+ * its target and renamed when it is complete and durable. Rejects with an `OperatingError` on
  * failure, or with a `StoppedError` when aborted; either leaves no files. `build` does the work on
  * the disk.
  */
@@ -212,7 +212,7 @@ async function sourceOf(disk: Disk, snapshot: string, request: RestoreRequest) {
   const store = storeAt(disk, snapshot);
   if (store !== undefined) {
     await refuseUsed(store);
-    if (!skipsHashCheck) throw new OfflineError(MISSING_HASH);
+    if (!skipsHashCheck) throw new OperatingError(MISSING_HASH);
     return { ...plain, snapshot: store, isStore: true };
   }
   refuseReplacedDatabase(disk, snapshot, request.snapshot);
@@ -230,7 +230,7 @@ function refuseReplacedDatabase(disk: Disk, path: string, asGiven: string): void
   const { goDatabase, store, snap } = dataPaths(join(path, "../../.."), undefined);
   if (path !== goDatabase || disk.stat(path) !== undefined || !disk.stat(store)) return;
   const instead = join(dirname(asGiven), relative(snap, store));
-  throw new OfflineError(
+  throw new OperatingError(
     `open ${asGiven}: no such file or directory; this member's store is ${instead}: stop the ` +
       "member, and restore that with --skip-hash-check",
   );

@@ -11,10 +11,10 @@ import { SeededRandom } from "../../test/support/harness/seeded-random.ts";
 import { SimDisk } from "../../test/support/harness/sim-disk.ts";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { isThorough } from "../../test/support/harness/thorough.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import { openLmdbBackend } from "../core/backend/index.ts";
 import { MvccStore } from "../core/mvcc/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
 import { requireSoundStore } from "./sound-store.ts";
 
 const PAGE_BYTES = 4096;
@@ -54,7 +54,7 @@ function problemOf(bytes: Uint8Array): string | undefined {
     requireSoundStore(disk, FILE);
     return undefined;
   } catch (error) {
-    if (!(error instanceof OfflineError)) throw error;
+    if (!(error instanceof OperatingError)) throw error;
     expect(error.message).toContain(FILE);
     expect(error.message).toMatch(/restore the (whole )?data directory from/);
     expect(error.message).not.toContain("\n");

@@ -4,8 +4,8 @@
 // all pages are checked before a tool opens a store.
 
 import type { Disk } from "../base/contracts/disk.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import { CorruptionError, readStore } from "../core/backend/index.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
 import { type ReportProgress, throttleProgress } from "../store-conversion/progress.ts";
 import { MeteredDisk } from "./metered-disk.ts";
 
@@ -13,14 +13,14 @@ const REMEDY =
   "run `util check` for details, and restore the data directory from a copy or a snapshot, or " +
   "run `util recover --salvage`";
 
-/** Throws an `OfflineError` if a page of the store's file is invalid. Reports the progress. */
+/** Throws an `OperatingError` if a page of the store's file is invalid. Reports the progress. */
 export function requireSoundStore(
   disk: Disk,
   path: string,
   report: ReportProgress = () => {},
 ): void {
   if (disk.stat(path)?.isDirectory === true) {
-    throw new OfflineError(
+    throw new OperatingError(
       `${path} is a directory, but should be the file of the store; ${REMEDY}`,
     );
   }
@@ -38,6 +38,6 @@ export function requireSoundStore(
   }
 }
 
-function corrupt(path: string, problem: string): OfflineError {
-  return new OfflineError(`the store ${path} is corrupt: ${problem}; ${REMEDY}`);
+function corrupt(path: string, problem: string): OperatingError {
+  return new OperatingError(`the store ${path} is corrupt: ${problem}; ${REMEDY}`);
 }

@@ -2,6 +2,7 @@
 
 import { dirname, join } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import {
   type Backend,
   BackendError,
@@ -11,7 +12,6 @@ import {
 import { type DataPaths, dataPaths } from "../member/index.ts";
 import { lockMemberDirectory } from "../platform/data-directory-lock.ts";
 import type { FileLock } from "../platform/file-lock.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
 import type { ReportProgress } from "../store-conversion/progress.ts";
 import { describeFailure, type Spelling } from "./describe-failure.ts";
 import { remedyFor } from "./finding.ts";
@@ -35,7 +35,7 @@ export interface StoppedMember {
   readonly spelling: Spelling;
 }
 
-/** Locks a member's directory, runs the work and unlocks it. Rejects with `OfflineError`s. */
+/** Locks a member's directory, runs the work and unlocks it. Rejects with `OperatingError`s. */
 export async function withStoppedMember<T>(
   disk: Disk,
   request: MemberRequest,
@@ -52,9 +52,10 @@ export async function withStoppedMember<T>(
       await lock.release();
     }
   } catch (cause) {
-    if (cause instanceof BackendError) throw new OfflineError(storeText(cause, request), { cause });
+    if (cause instanceof BackendError)
+      throw new OperatingError(storeText(cause, request), { cause });
     if (cause instanceof CorruptionError) {
-      throw new OfflineError(`the store is corrupt: ${cause.message}; ${remedyFor(cause)}`, {
+      throw new OperatingError(`the store is corrupt: ${cause.message}; ${remedyFor(cause)}`, {
         cause,
       });
     }
@@ -82,10 +83,10 @@ function find(disk: Disk, paths: DataPaths, dataDir: string, spelling: Spelling)
       (above) => disk.stat(above)?.isDirectory === false,
     );
     const cause = isBelowFile ? "not a directory" : "no such file or directory";
-    throw new OfflineError(`stat ${path}: ${cause}`);
+    throw new OperatingError(`stat ${path}: ${cause}`);
   }
   if (!database.isDirectory) return { kind: "go", paths, path, spelling };
-  throw new OfflineError(`${path} is a directory, but should be the database of the member`);
+  throw new OperatingError(`${path} is a directory, but should be the database of the member`);
 }
 
 async function lockWaiting(
@@ -98,7 +99,7 @@ async function lockWaiting(
     (cause) => {
       if (lockWaitMs <= 0 || performance.now() - start < lockWaitMs) return true;
       const text = `timeout: ${path} is in use by ${cause.holder}; stop it first`;
-      throw new OfflineError(text, { cause });
+      throw new OperatingError(text, { cause });
     },
   );
 }

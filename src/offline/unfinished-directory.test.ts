@@ -4,8 +4,8 @@ import { lstatSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
 import { isEmptyOrAbsent } from "./restore.ts";
 import { UnfinishedDirectory } from "./unfinished-directory.ts";
 
@@ -18,7 +18,7 @@ test("who builds a directory that somebody else builds is told so, and does not 
   writeFileSync(join(first.path, "half"), "");
   const second = UnfinishedDirectory.open(disk, target);
   await expect(second).rejects.toThrow(
-    new OfflineError(
+    new OperatingError(
       `${target}.unfinished is in use by process ${process.pid}, which is writing to the ` +
         "same directory; wait for that process, or stop it",
     ),

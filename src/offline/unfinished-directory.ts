@@ -4,8 +4,8 @@ import { basename, dirname, join } from "node:path";
 import { type Disk, DiskError } from "../base/contracts/disk.ts";
 import { makeDurableDirectory } from "../base/durable-directory.ts";
 import { DIRECTORY_MODE } from "../base/file-modes.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import { FileLock, LockHeldError } from "../platform/file-lock.ts";
-import { OfflineError } from "../store-conversion/errors.ts";
 
 const SUFFIX = ".unfinished";
 /** In the temporary name: suffixes of parts that were already renamed. */
@@ -63,7 +63,7 @@ export class UnfinishedDirectory {
     } catch (cause) {
       if (!(cause instanceof DiskError) || cause.code !== "ENOTDIR") throw cause;
       const text = `${this.#target} is a dangling symbolic link; remove it, or create its target`;
-      throw new OfflineError(text, { cause });
+      throw new OperatingError(text, { cause });
     }
     this.#disk.syncDirectory(dirname(this.#target));
   }
@@ -115,6 +115,6 @@ async function lock(frame: string): Promise<FileLock> {
   } catch (cause) {
     if (!(cause instanceof LockHeldError)) throw cause;
     const text = `${frame} is in use by ${cause.holder}, which is writing to the same directory`;
-    throw new OfflineError(`${text}; wait for that process, or stop it`, { cause });
+    throw new OperatingError(`${text}; wait for that process, or stop it`, { cause });
   }
 }

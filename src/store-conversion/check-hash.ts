@@ -2,9 +2,9 @@
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Disk } from "../base/contracts/disk.ts";
+import { OperatingError } from "../base/operating-error.ts";
 import { type RestoreOutcome, verifyingSteps } from "../core/etcd-db/index.ts";
 import { createSha256 } from "../platform/sha256.ts";
-import { OfflineError } from "./errors.ts";
 
 export const MISSING_HASH = "snapshot missing hash but --skip-hash-check=false";
 
@@ -34,9 +34,9 @@ export async function checkHash(disk: Disk, snapshot: string, signal: AbortSigna
 export function checkOutcome(outcome: RestoreOutcome): void {
   if (outcome.kind === "restored") return;
   if (outcome.kind === "missing") {
-    throw new OfflineError(MISSING_HASH);
+    throw new OperatingError(MISSING_HASH);
   }
   const list = (bytes: Uint8Array): string => `[${bytes.join(" ")}]`;
   const { expected, actual } = outcome;
-  throw new OfflineError(`expected sha256 ${list(expected)}, got ${list(actual)}`);
+  throw new OperatingError(`expected sha256 ${list(expected)}, got ${list(actual)}`);
 }

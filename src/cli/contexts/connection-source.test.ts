@@ -6,6 +6,7 @@ import { beforeEach, expect, test } from "vitest";
 import { MemoryTerminal, runCtl } from "../../../test/integration/golden/run-ctl.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { openTimedSession } from "../connect.ts";
+import { CommandReporter } from "../failures/command-reporter.ts";
 import { parseFlags } from "../flags/flag-parser.ts";
 import { globalFlags } from "../flags/global-flags.ts";
 import { inCompatMode, ownProgram } from "../own-program.ts";
@@ -33,7 +34,8 @@ async function connection(line: string, variables = {}, program = ownProgram(bas
   if (!parsed.ok) throw new Error(parsed.error);
   const terminal = new MemoryTerminal("typed\n");
   const environment = { HOME: home, ...variables };
-  const call = { ...parsed.words, words: [], program, terminal, environment };
+  const reporter = new CommandReporter(terminal, parsed.words.values);
+  const call = { ...parsed.words, reporter, words: [], program, terminal, environment };
   const { options, context, deadlineMs } = await openTimedSession(call);
   const to = `${Object.values(options.login ?? {}).join(":")}@${options.endpoints.join()}`;
   return { to, context, deadlineMs, told: terminal.stderr, printed: terminal.stdout };

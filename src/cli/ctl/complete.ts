@@ -2,6 +2,7 @@
 
 import type { Call, Program } from "../command.ts";
 import { type Completion, CompletionDirective, complete } from "../completion/complete.ts";
+import { CommandReporter } from "../failures/command-reporter.ts";
 import { ExitCode } from "../failures/exit-code.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 
@@ -96,7 +97,8 @@ async function withStored(
   if (program.isExact === true || argument === undefined || candidates.length > 0)
     return completion;
   const { storedNames } = await import("./stored-names.ts");
-  const call = { ...surroundings, ...argument };
+  const reporter = new CommandReporter(surroundings.terminal, argument.values);
+  const call = { ...surroundings, ...argument, reporter };
   const names = await storedNames(call, argument.name, words.at(-1) ?? "");
   if (names === undefined) return completion;
   const { noFiles, noFilesNoSpace } = CompletionDirective;

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { OperatingError } from "../../base/operating-error.ts";
+
 /** The exit codes of etcdctl. */
 export const ExitCode = {
   success: 0,
@@ -9,13 +11,15 @@ export const ExitCode = {
   badFeature: 4,
   interrupted: 5,
   io: 6,
+  /** Only under our own name: the result was delivered, and lacks something. */
+  incomplete: 7,
   badArguments: 128,
 } as const;
 
 export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];
 
 /** Ends a command: the text is printed as `Error: <message>`, unless it is empty. */
-export class CommandFailure extends Error {
+export class CommandFailure extends OperatingError {
   override readonly name = "CommandFailure";
   readonly exitCode: number;
 

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { openSession } from "../connect.ts";
+import { CommandReporter } from "../failures/command-reporter.ts";
 import { ownProgram } from "../own-program.ts";
 import { processTerminal } from "../terminal/terminal.ts";
 import { FlagValues } from "./flag.ts";
@@ -24,7 +25,9 @@ async function optionsOf(flags: Texts, environment: Texts = {}) {
   const values = new FlagValues(program.globalFlags);
   for (const [name, text] of Object.entries(flags)) values.assign(name, text);
   const call = { values, program, environment, positional: [], words: [], countAtDash: -1 };
-  return (await openSession({ ...call, terminal: processTerminal() })).options;
+  const terminal = processTerminal();
+  const reporter = new CommandReporter(terminal, values);
+  return (await openSession({ ...call, terminal, reporter })).options;
 }
 
 test("flags override the file, and variables only a file that a variable names", async () => {

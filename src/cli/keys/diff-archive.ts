@@ -2,6 +2,7 @@
 //
 // The states of `diff --from`.
 
+import { OperatingError } from "../../base/operating-error.ts";
 import {
   covers,
   listArchive,
@@ -12,10 +13,8 @@ import type { OpenKeys } from "../../recovery/history/key-source.ts";
 import type { ArchiveSource } from "../../recovery/read/choose-timeline.ts";
 import { pointText, type Target, targetText } from "../../recovery/read/target.ts";
 import type { Call } from "../command.ts";
-import { CommandFailure } from "../failures/exit-code.ts";
 import { type ArchiveFlags, periodEnd } from "../flags/recovery-flags.ts";
 import { backupAt, withLocalSnapshot } from "../util/chosen-backup.ts";
-import { offlineNow } from "../util/database.ts";
 import { withSnapshot } from "./snapshot-source.ts";
 
 /** `after` is left out if that state is the cluster's. */
@@ -50,7 +49,7 @@ export async function archivedSides(
 }
 
 function backupSide({ catalog, identities }: ArchiveSource, unixMs: number): OpenKeys {
-  const path = offlineNow(() => backupAt(catalog, unixMs));
+  const path = backupAt(catalog, unixMs);
   return (work) => withLocalSnapshot(path, identities, (local) => withSnapshot(local, 0, work));
 }
 
@@ -82,7 +81,7 @@ function sideByTime(call: Call, source: ArchiveSource, unixMs: number): OpenKeys
           return work(keys);
         });
       } catch (error) {
-        if (isOpen || !(error instanceof CommandFailure)) throw error;
+        if (isOpen || !(error instanceof OperatingError)) throw error;
         problem = error.message;
       }
     }

@@ -12,7 +12,6 @@ import { type Session, withClient } from "../connect.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import { pointInTime } from "../flags/point-in-time.ts";
 import { archiveOf, wantedTimeline } from "../flags/recovery-flags.ts";
-import { offlineNow } from "../util/database.ts";
 import { withKeys } from "./open-keys.ts";
 
 /** The earliest time that an error suggests is rounded up to a second. */
@@ -44,7 +43,7 @@ export async function diffSides(call: Call, session: Session, range: KeyRange) {
   const revision = values.counter("from-rev");
   if (identity === "") return { before: keys(revision, snapshot), after };
   const { withLocalSnapshot } = await import("../util/chosen-backup.ts");
-  const identities = offlineNow(() => readIdentities(identity));
+  const identities = readIdentities(identity);
   const before: OpenKeys = (work) =>
     withLocalSnapshot(snapshot, identities, (path) => keys(revision, path)(work));
   return { before, after };

@@ -5,6 +5,7 @@ import { exactJson } from "../../base/exact-json.ts";
 import { printable, printableLines } from "../../base/terminal-text.ts";
 import type { Call } from "../command.ts";
 import type { Session } from "../connect.ts";
+import type { Output } from "../failures/command-reporter.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { textOrBytes } from "../print/answer-tree.ts";
 import { hexText } from "../print/hex-text.ts";
@@ -25,7 +26,7 @@ type Part = string | Uint8Array | { readonly value: Uint8Array };
  * YAML list item each. Bytes that are not text are marked: in JSON the field's name then ends in
  * `_base64`.
  */
-export class Records {
+export class Records implements Output {
   readonly #terminal: Terminal;
   readonly #format: Session["format"];
   readonly #yamlText: (value: unknown) => string;
@@ -54,7 +55,9 @@ export class Records {
     }
     const { yamlText } =
       format === "yaml" ? await import("../print/yaml-text.ts") : { yamlText: String };
-    return new Records(call, format, yamlText);
+    const records = new Records(call, format, yamlText);
+    call.reporter.output = records;
+    return records;
   }
 
   /** Whether the output is for people. */
@@ -67,6 +70,13 @@ export class Records {
     if (this.#format === "simple") this.tell(parts());
     else if (this.#format === "json") this.#add(`${exactJson(jsonMembers(members()))}\n`);
     else this.#add(this.#yamlText([spelledMembers(members())]));
+  }
+
+  writeLacks(texts: readonly string[]): void {
+    this.write(
+      () => ({ incomplete: texts }),
+      () => [],
+    );
   }
 
   /** Writes information that only people need. */

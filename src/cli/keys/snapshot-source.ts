@@ -6,7 +6,6 @@ import { type KeyRange, spanOf } from "../../base/key-range.ts";
 import { type SnapshotKeys, withSnapshotKeys } from "../../offline/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import type { KeySource } from "../../recovery/history/key-source.ts";
-import { offline } from "../util/database.ts";
 
 /** Number of pairs read at once: values may have 1.5 MB, but few do. */
 const PIECE = 100;
@@ -24,7 +23,7 @@ export function withSnapshot<T>(
   work: (source: KeySource) => Promise<T>,
 ): Promise<T> {
   const options = { disk: new NodeDisk(), path, lockWaitMs: LOCK_WAIT_MS };
-  return offline(withSnapshotKeys(options, revision, (keys) => work(new SnapshotSource(keys))));
+  return withSnapshotKeys(options, revision, (keys) => work(new SnapshotSource(keys)));
 }
 
 class SnapshotSource implements KeySource {

@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { PersonsTerminal } from "../../../test/integration/golden/persons-terminal.ts";
 import { MemoryTerminal } from "../../../test/integration/golden/run-ctl.ts";
 import { ctlProgram } from "../../commands/ctl/index.ts";
+import { CommandReporter } from "../failures/command-reporter.ts";
 import { FlagValues } from "../flags/flag.ts";
 import { isInteractive } from "./interactive.ts";
 
@@ -12,7 +13,8 @@ function isLooking(terminal: MemoryTerminal, { isExact = false, format = "" } = 
   if (format !== "") values.assign("write-out", format);
   const program = { ...ctlProgram, isExact };
   const rest = { positional: [], countAtDash: undefined, words: [], environment: {} };
-  return isInteractive({ ...rest, values, terminal, program });
+  const reporter = new CommandReporter(terminal, values);
+  return isInteractive({ ...rest, values, reporter, terminal, program });
 }
 
 test("a person looks at a terminal, types at one, and chose no format", () => {

@@ -22,7 +22,6 @@ import { badArguments } from "../failures/exit-code.ts";
 import type { FlagValues } from "../flags/flag.ts";
 import { pointInTime } from "../flags/point-in-time.ts";
 import { wantedTimeline } from "../flags/recovery-flags.ts";
-import { offline, offlineNow } from "./database.ts";
 
 const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
@@ -47,12 +46,10 @@ export async function chosenBackup(
   }
   const unixMs = at === "" ? Number.POSITIVE_INFINITY : pointInTime("at", at);
   const point: Target = target ?? (at === "" ? { kind: "latest" } : { kind: "time", unixMs });
-  const all = await offline(readCatalog(new NodeDisk(), location));
-  return offlineNow(() => {
-    const catalog = chooseTimeline(all, point, wanted);
-    const path = target ? undefined : backupAt(catalog, unixMs);
-    return { catalog, path, point };
-  });
+  const all = await readCatalog(new NodeDisk(), location);
+  const catalog = chooseTimeline(all, point, wanted);
+  const path = target ? undefined : backupAt(catalog, unixMs);
+  return { catalog, path, point };
 }
 
 /** The path of the newest backup that was begun by a time. */
@@ -81,7 +78,7 @@ export async function withLocalSnapshot<T>(
   }
   try {
     const copy = join(directory, basename(path, ENCRYPTED_SUFFIX));
-    return await work(await offline(plainSnapshot(disk, path, identities, copy)));
+    return await work(await plainSnapshot(disk, path, identities, copy));
   } finally {
     for (const signal of STOP_SIGNALS) process.off(signal, interrupt);
     remove();

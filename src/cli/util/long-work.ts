@@ -4,7 +4,6 @@ import { type BuildHooks, StoppedError } from "../../offline/build/build-in-work
 import { catchStopSignals, isHangupIgnored, type StopSignal } from "../../platform/signals.ts";
 import type { Call } from "../command.ts";
 import { ByteProgress } from "./byte-progress.ts";
-import { offline } from "./database.ts";
 
 export interface LongWork {
   /** Whether etcdutl has the command too: under that name, nothing more is shown. */
@@ -45,7 +44,7 @@ export async function longWork<T>(
       note(about);
     };
     const hooks = { report, note: told, signal: controller.signal };
-    return await offline(work(hooks, () => progress.finish()));
+    return await work(hooks, () => progress.finish());
   } catch (error) {
     if (!(error instanceof StoppedError) || received === undefined) throw error;
     progress.finish();

@@ -5,7 +5,6 @@ import { MeteredDisk, type Passes } from "../../offline/metered-disk.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import type { Call } from "../command.ts";
 import { ByteProgress } from "./byte-progress.ts";
-import { offline } from "./database.ts";
 
 export interface ReadingWork {
   /** The files to be read, for the progress. */
@@ -30,11 +29,11 @@ export async function reading<T>(
     terminal.errorColumns() === undefined ||
     (isOfEtcd && program.isExact === true) ||
     (printsRows && terminal.outIsTerminal());
-  if (isHidden) return offline((async () => work(disk))());
+  if (isHidden) return (async () => work(disk))();
   const progress = new ByteProgress(terminal);
   const metered = new MeteredDisk(disk, passes, (done, total) => progress.update(done, total));
   try {
-    return await offline((async () => work(metered))());
+    return await (async () => work(metered))();
   } finally {
     progress.finish();
   }

@@ -3,6 +3,7 @@
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { goQuote } from "../../base/go-quote.ts";
 import { prefixRange } from "../../base/key-range.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { durationMs, openSession } from "../../cli/connect.ts";
 import { counted } from "../../cli/counted.ts";
@@ -77,7 +78,7 @@ async function run(call: Call): Promise<number> {
   try {
     return (await search(call)) ? EXIT_CODES.found : EXIT_CODES.nothing;
   } catch (error) {
-    if (!(error instanceof CommandFailure)) throw error;
+    if (!(error instanceof OperatingError)) throw error;
     // A script would take the usual exit code 1 for "nothing was found".
     throw new CommandFailure(EXIT_CODES.trouble, error.message, { cause: error.cause });
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { formatGoDuration, nanosecondsToMs } from "../../base/go-duration.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { siBytes } from "../../base/si-bytes.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
@@ -46,7 +47,7 @@ async function run(call: Call): Promise<number> {
       defragment(new NodeDisk(), request, { ...hooks, ...logged(call, clear) }),
     );
   } catch (cause) {
-    if (!(cause instanceof CommandFailure)) throw cause;
+    if (!(cause instanceof OperatingError)) throw cause;
     const text = `Failed to defragment etcd data[${dataDir}] (${cause.message})`;
     throw new CommandFailure(ExitCode.error, text, { cause });
   }

@@ -7,7 +7,6 @@ import { badArguments, type CommandFailure, ExitCode } from "../../cli/failures/
 import { boolFlag, textFlag } from "../../cli/flags/flag.ts";
 import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { type ConsoleFields, type ConsoleLevel, logToConsole } from "../../cli/util/console-log.ts";
-import { offline } from "../../cli/util/database.ts";
 import { requireFlags } from "../../cli/util/required-flags.ts";
 import {
   fullText,
@@ -52,7 +51,7 @@ async function run(call: Call): Promise<number> {
     const { caller, message, fields, level } = line(note);
     logToConsole(terminal, caller, message, fields, level);
   };
-  await offline(migrateMember(new NodeDisk(), request, tell));
+  await migrateMember(new NodeDisk(), request, tell);
   return ExitCode.success;
 }
 

@@ -9,7 +9,6 @@ import { counted } from "../../cli/counted.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, textFlag } from "../../cli/flags/flag.ts";
 import { UtilGroup } from "../../cli/help/command-groups.ts";
-import { offlineNow } from "../../cli/util/database.ts";
 import { longWork } from "../../cli/util/long-work.ts";
 import { type PeerCredentials, probePeer } from "../../cli/util/peer-probe.ts";
 import { reading } from "../../cli/util/reading.ts";
@@ -61,7 +60,7 @@ async function run(call: Call): Promise<number> {
   const { values, terminal } = call;
   const credentials = peerCredentials(call);
   const all = await readRemains(call);
-  const best = offlineNow(() => chooseRecovery(new NodeDisk(), all, values.bool("salvage")));
+  const best = chooseRecovery(new NodeDisk(), all, values.bool("salvage"));
   terminal.out(remainsText(all, best.members));
   if (!values.bool("force"))
     await refuseMajority(votersOf(best.members), best.source.identity?.cluster, credentials);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { OperatingError } from "../../base/operating-error.ts";
 import { threadUrl } from "../../base/thread-url.ts";
 import type { ArgumentsOf, ResultOf } from "../../platform/call-channel.ts";
 import { WorkerThread } from "../../platform/worker-thread.ts";
 import type { ArchiveCursor } from "../../recovery/read/archive-cursor.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import type { ReportProgress } from "../../store-conversion/progress.ts";
 import type { BuildCalls, BuildJob, BuildParent, Outcome } from "./build-thread.ts";
 import type { RestoreNote } from "./restore-build.ts";
@@ -25,12 +25,12 @@ export class StoppedError extends Error {
   override readonly name = "StoppedError";
 }
 
-/** Runs a build in a thread. Rejects with an `OfflineError` if it fails. */
+/** Runs a build in a thread. Rejects with an `OperatingError` if it fails. */
 export function buildInWorker(job: BuildJob, hooks: BuildHooks): Promise<void> {
   return withThread(hooks, async (thread) => resultOf(await thread.call("build", job)));
 }
 
-/** Calls a method of an `ArchiveCursor` in another thread. Rejects with an `OfflineError` if it fails. */
+/** Calls a method of an `ArchiveCursor` in another thread. Rejects with an `OperatingError` if it fails. */
 export type CallArchive = <Name extends keyof ArchiveCursor>(
   method: Name,
   ...args: ArgumentsOf<ArchiveCursor[Name]>
@@ -66,6 +66,6 @@ async function withThread<T>(
 }
 
 function resultOf<T>(outcome: Outcome<T>): T {
-  if (outcome.kind === "rejected") throw new OfflineError(outcome.message);
+  if (outcome.kind === "rejected") throw new OperatingError(outcome.message);
   return outcome.result;
 }

@@ -3,11 +3,11 @@
 // The thread that builds a directory, or reads an archive. Its work blocks on the disk, so the main thread stays free
 // for signals and the progress.
 
+import { OperatingError } from "../../base/operating-error.ts";
 import { BackendError, CorruptionError } from "../../core/backend/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { serveParentThread } from "../../platform/worker-thread.ts";
 import type { ArchiveCursor } from "../../recovery/read/archive-cursor.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import type { ReportProgress } from "../../store-conversion/progress.ts";
 import { describeFailure, type Spelling } from "../describe-failure.ts";
 import { buildDefragmented, type DefragmentJob } from "./defragment-build.ts";
@@ -64,7 +64,7 @@ async function outcomeOf<T>(spelling: Spelling, work: () => Promise<T>): Promise
   } catch (cause) {
     const failure = describeFailure(cause, spelling);
     const isForUser =
-      failure instanceof OfflineError ||
+      failure instanceof OperatingError ||
       failure instanceof BackendError ||
       failure instanceof CorruptionError;
     if (isForUser) return { kind: "rejected", message: failure.message };

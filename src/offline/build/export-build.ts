@@ -4,6 +4,7 @@ import { CLUSTER_KEYS, META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { copyDirectory } from "../../base/copy-directory.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { decodeRequest } from "../../core/apply/index.ts";
 import { type Backend, openLmdbBackend } from "../../core/backend/index.ts";
 import { writeDatabase } from "../../core/etcd-db/index.ts";
@@ -12,7 +13,6 @@ import { type ConfState, EMPTY_CONF_STATE, type Entry, EntryType } from "../../c
 import { encodeMembershipV2, Snapshotter } from "../../core/snap/index.ts";
 import { lastValidSnapshot, readLog, Wal } from "../../core/wal/index.ts";
 import type { DataPaths } from "../../member/index.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import { type ExportEdits, exportRows } from "../../store-conversion/index.ts";
 import type { ReportProgress } from "../../store-conversion/progress.ts";
 import { requireSoundStore } from "../sound-store.ts";
@@ -90,7 +90,7 @@ export async function buildExported(
 function checkRollback({ clusterVersion = "", size }: ClusterMembership, job: ExportJob): void {
   if (job.storageVersion !== "3.5" || job.isWholeCluster || size === 1) return;
   if (minorOf(clusterVersion) <= minorOf(job.storageVersion)) return;
-  throw new OfflineError(
+  throw new OperatingError(
     `the cluster version is ${clusterVersion}, so etcd 3.5 cannot run with the other members; ` +
       "stop all members, and export each with --whole-cluster",
   );
@@ -147,7 +147,7 @@ async function recordSnapshot(
   try {
     const last = entries.at(-1)?.index ?? start.index;
     if (index < start.index || index > last) {
-      throw new OfflineError(
+      throw new OperatingError(
         `the store ${from.store} ends at entry ${index}, but the WAL ${from.wal} has entries ` +
           `${start.index} to ${last}; restore both from the same backup, or export the store ` +
           "alone with --without-log",
@@ -174,7 +174,7 @@ function checkRest(entries: readonly Entry[], index: number, limit: StorageVersi
     const { request } = decodeRequest(entry.data);
     if (request.kind !== "clusterVersionSet" || minorOf(request.version) <= minorOf(limit))
       continue;
-    throw new OfflineError(
+    throw new OperatingError(
       `entry ${entry.index} of the WAL, not yet applied to the store, raises the cluster ` +
         `version to ${request.version}, which etcd ${limit} does not support; start etcdx on ` +
         "the directory, stop it with SIGTERM, and export again",

@@ -7,11 +7,11 @@ import { dirname, join } from "node:path";
 import { CLUSTER_KEYS, META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { lmdbFormat, readStore } from "../../core/backend/index.ts";
 import { writeDatabase } from "../../core/etcd-db/index.ts";
 import { decodeMember, type Member } from "../../core/membership/index.ts";
 import { findLockHolder } from "../../platform/file-lock.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import { exportRows } from "../../store-conversion/index.ts";
 import { bigEndian } from "../check/check-position.ts";
 import { requireSoundStore } from "../sound-store.ts";
@@ -43,7 +43,7 @@ export function storeAt(disk: Disk, path: string): string | undefined {
 export async function refuseUsed(store: string): Promise<void> {
   const holder = await findLockHolder(dirname(dirname(dirname(store))));
   if (holder === undefined) return;
-  throw new OfflineError(`${store} is in use by ${holder}; stop it first, or take a snapshot`);
+  throw new OperatingError(`${store} is in use by ${holder}; stop it first, or take a snapshot`);
 }
 
 /** Writes the contents of a store to a new file; returns its last applied entry. */

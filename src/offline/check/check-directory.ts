@@ -3,10 +3,10 @@
 import { join } from "node:path";
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import { goQuoteBytes } from "../../base/go-quote.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { CorruptionError, type LmdbFile } from "../../core/backend/index.ts";
 import { parseDatabaseFileName } from "../../core/snap/index.ts";
 import { completeLog } from "../../core/wal/index.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import { checkDerivedTables } from "../../store-conversion/index.ts";
 import { attempt } from "../disk-problem.ts";
 import { Findings, REMEDY_RESTORE, remedyFor } from "../finding.ts";
@@ -40,18 +40,18 @@ export interface DirectoryCheck {
 
 /**
  * Checks a data directory: log, `.snap` files, store and membership, each alone and against the
- * others. Changes nothing. Throws an `OfflineError` if there is no data directory, or a process is
+ * others. Changes nothing. Throws an `OperatingError` if there is no data directory, or a process is
  * using it.
  */
 export async function checkDirectory(where: WalLocation): Promise<DirectoryCheck> {
   const { disk } = where;
-  if (where.dataDir === "") throw new OfflineError("set --data-dir to the data directory");
+  if (where.dataDir === "") throw new OperatingError("set --data-dir to the data directory");
   const places = memberPaths(disk, where.dataDir, where.walDir);
   const snap = places.snap ?? "";
   const member = places.member ?? "";
   if (attempt(() => disk.stat(member))?.isDirectory !== true) {
     const text = `not a data directory: there is no directory ${member}`;
-    throw new OfflineError(`${text}; set --data-dir to the data directory of a member`);
+    throw new OperatingError(`${text}; set --data-dir to the data directory of a member`);
   }
   const findings = new Findings();
   const segments = readable(findings, places.wal, () => segmentsIn(disk, places.wal)) ?? [];
@@ -74,7 +74,7 @@ function readable<T>(findings: Findings, path: string, action: () => T): T | und
   try {
     return action();
   } catch (error) {
-    if (!(error instanceof OfflineError)) throw error;
+    if (!(error instanceof OperatingError)) throw error;
     const [problem = "", ...remedy] = error.message.split("; ");
     const isAboutPath = problem.startsWith(`${path} `);
     findings.error(path, isAboutPath ? problem.slice(path.length + 1) : problem, remedy.join("; "));

@@ -2,6 +2,7 @@
 
 import { basename, dirname, join, resolve } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { type RowRevision, readRevisionKey } from "../../base/revision-key.ts";
 import {
   ETCD_TABLES,
@@ -13,7 +14,6 @@ import {
 } from "../../core/backend/index.ts";
 import { type BoltReader, scanLeafPages } from "../../core/bolt/index.ts";
 import { databaseHash } from "../../core/etcd-db/index.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import { type OpenDatabase, readDatabase, readOwnStore } from "./database-file.ts";
 
 const OWN_FILE = lmdbFormat.DATA_FILE;
@@ -116,7 +116,9 @@ export function eachRow(
 }
 
 function missingBucket({ path }: BucketsFile, bucket: string, names: readonly string[]) {
-  return new OfflineError(`${path} has no bucket "${bucket}"; its buckets are ${names.join(", ")}`);
+  return new OperatingError(
+    `${path} has no bucket "${bucket}"; its buckets are ${names.join(", ")}`,
+  );
 }
 
 /** The position of a row: element `index` of the page's `count`. */

@@ -2,6 +2,7 @@
 
 import { META_KEYS } from "../../api/storage-schema.ts";
 import { compareBytes } from "../../base/bytes.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { readRevisionKey } from "../../base/revision-key.ts";
 import type { LmdbFile } from "../../core/backend/index.ts";
 import { checkBolt } from "../../core/bolt/index.ts";
@@ -13,7 +14,6 @@ import {
 } from "../../core/etcd-db/index.ts";
 import { hashAtRest, type RowsAtRest, type StoredHash } from "../../core/mvcc/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import { findOwnStore } from "./bucket-rows.ts";
 import { type OpenDatabase, readDatabase, readOwnStore } from "./database-file.ts";
 
@@ -27,19 +27,19 @@ export async function snapshotStatus(options: OpenDatabase): Promise<SnapshotSta
   const own = findOwnStore(options);
   if (own !== undefined) {
     const text = "is a member's store, not a snapshot; `hashkv` compares it with other members";
-    throw new OfflineError(`invalid database: ${own} ${text}`);
+    throw new OperatingError(`invalid database: ${own} ${text}`);
   }
   return readDatabase(options, (reader, file) => {
     const { findings } = checkBolt(reader);
     if (findings.length > 0) {
       const lines = findings.map(({ page, problem }) => `page ${page ?? "-"}: ${problem}`);
       const head = `snapshot file integrity check failed. ${findings.length} errors found.`;
-      throw new OfflineError([head, ...lines].join("\n"));
+      throw new OperatingError([head, ...lines].join("\n"));
     }
     const status = databaseStatus(reader);
     const { kind } = verifySnapshot(file, createSha256);
     if (kind === "mismatch") {
-      throw new OfflineError(
+      throw new OperatingError(
         `snapshot file integrity check failed. ${options.path} does not match the sha256 at its ` +
           "end: it was changed after it was saved, and a restore rejects it; use another copy of it",
       );
@@ -66,10 +66,10 @@ export async function databaseHashKv(options: OpenDatabase, revision: number): P
     case "hash":
       return answer;
     case "compacted":
-      throw new OfflineError("mvcc: required revision has been compacted");
+      throw new OperatingError("mvcc: required revision has been compacted");
     case "future":
     case "future-revision":
-      throw new OfflineError("mvcc: required revision is a future revision");
+      throw new OperatingError("mvcc: required revision is a future revision");
   }
 }
 
@@ -105,5 +105,7 @@ function revisionIn(store: LmdbFile, key: Uint8Array): number {
 function revisionOf(bytes: Uint8Array): number {
   const revision = { main: 0, sub: 0, isTombstone: false };
   if (readRevisionKey(bytes, 0, bytes.length, revision)) return revision.main;
-  throw new OfflineError(`invalid store: ${Buffer.from(bytes).toString("hex")} is not a revision`);
+  throw new OperatingError(
+    `invalid store: ${Buffer.from(bytes).toString("hex")} is not a revision`,
+  );
 }

@@ -3,6 +3,7 @@
 import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Disk, DiskError, type DiskFile } from "../../base/contracts/disk.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { systemText } from "../../base/system-error.ts";
 import { CorruptionError, type LmdbFile, readStore } from "../../core/backend/index.ts";
 import { BoltError, BoltReader } from "../../core/bolt/index.ts";
@@ -10,7 +11,6 @@ import { EtcdDbError } from "../../core/etcd-db/index.ts";
 import { findLockHolder } from "../../platform/file-lock.ts";
 import { findForeignLock } from "../../platform/foreign-lock.ts";
 import { isEncryptedFile } from "../../recovery/files/index.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import { rejectEncoded, rejectPipe } from "./unsupported-file.ts";
 
 const LOCK_POLL_MS = 50;
@@ -25,7 +25,7 @@ export interface OpenDatabase {
 
 /**
  * Opens a database file for reading, runs the work and closes it. Errors of the file become
- * `OfflineError`s. The file is never changed.
+ * `OperatingError`s. The file is never changed.
  */
 export function readDatabase<T>(
   options: OpenDatabase,
@@ -36,7 +36,7 @@ export function readDatabase<T>(
     const { path } = options;
     rejectEncoded(file, path);
     if (!isEncryptedFile(file)) return action(new BoltReader(file), file);
-    throw new OfflineError(
+    throw new OperatingError(
       `${path} is encrypted; decrypt it with age -d -i KEY_FILE -o FILE first`,
     );
   });
@@ -85,10 +85,10 @@ function checkFile(disk: Disk, path: string): void {
   } catch (error) {
     throw translate(error, path);
   }
-  if (stat === undefined) throw new OfflineError(`stat ${path}: no such file or directory`);
+  if (stat === undefined) throw new OperatingError(`stat ${path}: no such file or directory`);
   rejectPipe(path);
   if (stat.isDirectory) {
-    throw new OfflineError(
+    throw new OperatingError(
       `invalid database: ${path} is a directory; use the database file in it, such as ` +
         "<data-dir>/member/snap/db",
     );
@@ -106,7 +106,7 @@ async function waitForWriter(
     const holder = await findHolder();
     if (holder === undefined) return;
     if (waitMs > 0 && performance.now() - start >= waitMs) {
-      throw new OfflineError(`timeout: ${path} is locked by ${holder}; stop it first`);
+      throw new OperatingError(`timeout: ${path} is locked by ${holder}; stop it first`);
     }
     await delay(LOCK_POLL_MS);
   }
@@ -115,20 +115,20 @@ async function waitForWriter(
 function translate(cause: unknown, path: string): unknown {
   if (cause instanceof DiskError) {
     const text = systemText(cause.code) ?? cause.message;
-    return new OfflineError(`${cause.operation} ${path}: ${text}`, { cause });
+    return new OperatingError(`${cause.operation} ${path}: ${text}`, { cause });
   }
   if (cause instanceof BoltError) {
     const where = cause.page === undefined ? "" : `page ${cause.page}: `;
     const text = `invalid database: ${path}: ${where}${cause.problem}; use another copy of it`;
-    return new OfflineError(text, { cause });
+    return new OperatingError(text, { cause });
   }
   if (cause instanceof CorruptionError) {
     const text = `invalid store: ${path}: ${cause.message}; use another copy of it`;
-    return new OfflineError(text, { cause });
+    return new OperatingError(text, { cause });
   }
   if (cause instanceof EtcdDbError) {
     const text = `invalid database: ${path}: bucket ${cause.bucket}: ${cause.problem}`;
-    return new OfflineError(`${text}; use another copy of it`, { cause });
+    return new OperatingError(`${text}; use another copy of it`, { cause });
   }
   return cause;
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KeyValue } from "../../api/gen/mvccpb.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { partitionPoint } from "../../base/partition-point.ts";
 import type { BoltReader } from "../../core/bolt/index.ts";
 import { FingerprintTable, KeyRows, readRevisions } from "../../core/etcd-db/index.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import { type OpenDatabase, readDatabase } from "./database-file.ts";
 
 const SEEN = 1;
@@ -28,13 +28,13 @@ export class SnapshotKeys {
   constructor(reader: BoltReader, revision: number) {
     const { current, compact } = readRevisions(reader);
     if (revision > current) {
-      throw new OfflineError(
+      throw new OperatingError(
         `revision ${revision} is newer than the snapshot, which ends at revision ${current}`,
       );
     }
     if (revision !== 0 && revision < compact) {
       const oldest = `the oldest one in the snapshot is ${compact}`;
-      throw new OfflineError(`revision ${revision} has been compacted; ${oldest}`);
+      throw new OperatingError(`revision ${revision} has been compacted; ${oldest}`);
     }
     this.revision = revision === 0 ? current : revision;
     this.#rows = new KeyRows(reader);
@@ -118,7 +118,7 @@ export class SnapshotKeys {
     const rows = this.#rows;
     const [main = 0, sub = 0] = [this.#mains[index], this.#subs[index]];
     if (!rows.seek(main, sub) || rows.main !== main || rows.sub !== sub) {
-      throw new OfflineError(`revision ${main}_${sub} is missing from the snapshot`);
+      throw new OperatingError(`revision ${main}_${sub} is missing from the snapshot`);
     }
     // The bytes are valid until the next step.
     return KeyValue.decode(Uint8Array.prototype.slice.call(rows.bytes, rows.valueStart, rows.end));

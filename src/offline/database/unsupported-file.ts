@@ -2,7 +2,7 @@
 
 import { statSync } from "node:fs";
 import type { DiskFile } from "../../base/contracts/disk.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 
 /** The first bytes of each format, and the program that unpacks it. A database begins with zeros. */
 const FORMATS = [
@@ -18,12 +18,12 @@ const AGE_ARMOR = "-----BEGIN AGE ENCRYPTED FILE-----";
 export function rejectEncoded(file: DiskFile, path: string): void {
   const head = Buffer.from(file.read(0, AGE_ARMOR.length));
   if (head.toString() === AGE_ARMOR)
-    throw new OfflineError(
+    throw new OperatingError(
       `${path} is encrypted in age's ASCII armor; decrypt it with age -d -i KEY_FILE -o FILE first`,
     );
   for (const [name, magic, program] of FORMATS) {
     if (!head.toString("hex").startsWith(magic)) continue;
-    throw new OfflineError(`${path} is compressed (${name}); unpack it with ${program} first`);
+    throw new OperatingError(`${path} is compressed (${name}); unpack it with ${program} first`);
   }
 }
 
@@ -37,5 +37,5 @@ export function rejectPipe(path: string): void {
     // Opening the file reports the cause.
   }
   if (isPipe)
-    throw new OfflineError(`${path} is a pipe, which is not supported; save it to a file first`);
+    throw new OperatingError(`${path} is a pipe, which is not supported; save it to a file first`);
 }

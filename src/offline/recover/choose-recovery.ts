@@ -2,6 +2,7 @@
 
 import type { Disk } from "../../base/contracts/disk.ts";
 import { majorityOf } from "../../base/majority.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { EMPTY_GENERATION, generationOf, isTimelineId } from "../../core/archive/index.ts";
 import { openMemoryBackend } from "../../core/backend/index.ts";
 import { ClusterMembership, formatId, type Member } from "../../core/membership/index.ts";
@@ -15,7 +16,6 @@ import {
   type RecoveryPlan,
 } from "../../core/startup/index.ts";
 import { type LogRun, runEntries } from "../../core/wal/index.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import { isOwnStore } from "../check/check-store.ts";
 import type { OtherSources } from "../salvage/salvage-store.ts";
 import type { FoundStore, Remains } from "./inspect-data-dir.ts";
@@ -44,7 +44,7 @@ export interface Recovery {
   readonly canResume: boolean;
 }
 
-/** Throws an `OfflineError` if nothing can be recovered, or the directories are of several clusters or timelines. */
+/** Throws an `OperatingError` if nothing can be recovered, or the directories are of several clusters or timelines. */
 export function chooseRecovery(disk: Disk, all: readonly Remains[], maySalvage: boolean): Recovery {
   refuseStrangers(all);
   const runs = all.flatMap((remains) => remains.runs);
@@ -54,7 +54,7 @@ export function chooseRecovery(disk: Disk, all: readonly Remains[], maySalvage: 
   if (plan === undefined) {
     const problems = all.flatMap((remains) => remains.problems).join("; ");
     const remedy = salvage ? "add --salvage to recover what is intact, use" : "use";
-    throw new OfflineError(
+    throw new OperatingError(
       `none of the directories can be recovered: ${problems}; ${remedy} a copy of one, or restore a backup`,
     );
   }
@@ -140,7 +140,7 @@ function refuseStrangers(all: readonly Remains[]): void {
     if (new Set(known.map(read)).size <= 1) continue;
     const names = known.map((each) => `${each.dataDir} (${read(each)})`);
     const list = `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
-    throw new OfflineError(`${list} are of different ${of}; name those of one`);
+    throw new OperatingError(`${list} are of different ${of}; name those of one`);
   }
 }
 

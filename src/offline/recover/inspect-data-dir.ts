@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { readSmallFile } from "../../base/small-file.ts";
 import {
   CorruptionError,
@@ -14,7 +15,6 @@ import {
 import { compareEnds, type EntryId, endOf } from "../../core/startup/index.ts";
 import { type LogRun, readRuns } from "../../core/wal/index.ts";
 import { dataPaths, originPath, readOrigin } from "../../member/index.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import { checkDerivedTables } from "../../store-conversion/index.ts";
 import { bigEndian } from "../check/check-position.ts";
 import {
@@ -69,14 +69,14 @@ export interface Remains {
 
 /**
  * Reads the WAL and the stores of a stopped member; changes nothing. Corruption is part of the result.
- * Throws an `OfflineError` if there is no such directory, or a process is using it.
+ * Throws an `OperatingError` if there is no such directory, or a process is using it.
  */
 export async function inspectDataDir({ disk, dataDir, walDir }: WalLocation): Promise<Remains> {
   const paths = dataPaths(dataDir, walDir === "" ? undefined : walDir);
   const places = memberPaths(disk, dataDir, walDir);
   if (attempt(() => disk.stat(paths.member))?.isDirectory !== true) {
     const text = `${dataDir} is not a data directory: there is no directory member in it`;
-    throw new OfflineError(`${text}; name the data directories of members`);
+    throw new OperatingError(`${text}; name the data directories of members`);
   }
   const findings = new Findings();
   const segments = listed(findings, places.wal, () => segmentsIn(disk, places.wal));
@@ -197,7 +197,7 @@ function listed<T>(findings: Findings, path: string, list: () => readonly T[]): 
   try {
     return list();
   } catch (cause) {
-    if (!(cause instanceof OfflineError)) throw cause;
+    if (!(cause instanceof OperatingError)) throw cause;
     findings.error(path, "there is no readable WAL", "");
     return [];
   }

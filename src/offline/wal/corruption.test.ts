@@ -8,8 +8,8 @@ import { describe, expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { isThorough, sampleOf } from "../../../test/support/harness/thorough.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { listRecords } from "../../core/wal/testing/list-records.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import { dumpWal } from "./dump.ts";
 import { recordJson } from "./record.ts";
 import { repairWal } from "./repair.ts";
@@ -70,7 +70,7 @@ function dumped(disk: SimDisk): { readonly lines: string[]; readonly ending: str
       },
     );
   } catch (error) {
-    if (!(error instanceof OfflineError)) throw error;
+    if (!(error instanceof OperatingError)) throw error;
     ending = error.message;
   }
   return { lines, ending };

@@ -2,8 +2,8 @@
 
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { checkSequence, FIX_CORRUPTION, visitSegment, WalError } from "../../core/wal/index.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import { attempt } from "../disk-problem.ts";
 import { passes, type WalFilter } from "./filter.ts";
 import { memberPaths, segmentsIn } from "./member-paths.ts";
@@ -24,7 +24,7 @@ export interface WalDumpOutput {
 }
 
 /**
- * Passes on the records of a WAL in order, one at a time. Throws an `OfflineError` at corruption, after
+ * Passes on the records of a WAL in order, one at a time. Throws an `OperatingError` at corruption, after
  * all earlier records. A member may be writing to the WAL: its last record then looks torn.
  */
 export function dumpWal(options: WalDumpOptions, output: WalDumpOutput): void {
@@ -56,16 +56,18 @@ function checkOrder(check: () => void): void {
     check();
   } catch (error) {
     if (!(error instanceof WalError)) throw error;
-    throw new OfflineError(`${error.file}: ${error.problem}; ${error.fix}`, { cause: error });
+    throw new OperatingError(`${error.file}: ${error.problem}; ${error.fix}`, { cause: error });
   }
 }
 
 /** Even a new segment has its checksum and the member's identity. */
-function emptySegment(file: string): OfflineError {
-  return new OfflineError(`${file}: the file has no records; ${FIX_CORRUPTION}`);
+function emptySegment(file: string): OperatingError {
+  return new OperatingError(`${file}: the file has no records; ${FIX_CORRUPTION}`);
 }
 
-function refusal(corruption: WalError, number: number): OfflineError {
+function refusal(corruption: WalError, number: number): OperatingError {
   const at = `${corruption.file} at offset ${corruption.offset ?? 0} (record ${number})`;
-  return new OfflineError(`${at}: ${corruption.problem}; ${corruption.fix}`, { cause: corruption });
+  return new OperatingError(`${at}: ${corruption.problem}; ${corruption.fix}`, {
+    cause: corruption,
+  });
 }

@@ -2,10 +2,10 @@
 
 import { dirname, join, resolve } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { listSegments, type SegmentName } from "../../core/wal/index.ts";
 import { findLockHolder } from "../../platform/file-lock.ts";
 import { findForeignLock } from "../../platform/foreign-lock.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import { attempt } from "../disk-problem.ts";
 
 /** The paths of a member's files, all absolute. */
@@ -17,12 +17,12 @@ export interface MemberPaths {
 }
 
 /**
- * The paths for a given data directory, log directory, or both. Throws an `OfflineError` if neither
+ * The paths for a given data directory, log directory, or both. Throws an `OperatingError` if neither
  * is given or the directory is missing.
  */
 export function memberPaths(disk: Disk, dataDir: string, walDir: string): MemberPaths {
   if (dataDir === "" && walDir === "") {
-    throw new OfflineError(
+    throw new OperatingError(
       "set --data-dir to the data directory, or --wal-dir to the WAL directory",
     );
   }
@@ -40,12 +40,12 @@ export function memberPaths(disk: Disk, dataDir: string, walDir: string): Member
   return isMember ? { member: parent, wal, snap } : { member: undefined, wal, snap: undefined };
 }
 
-/** The segments of the WAL. Throws an `OfflineError` if there are none. */
+/** The segments of the WAL. Throws an `OperatingError` if there are none. */
 export function segmentsIn(disk: Disk, wal: string): readonly SegmentName[] {
   requireDirectory(disk, wal, "a WAL directory");
   const segments = attempt(() => listSegments(disk, wal));
   if (segments.length > 0) return segments;
-  throw new OfflineError(
+  throw new OperatingError(
     `no WAL in ${wal}: there are no files named <sequence>-<index>.wal; set --wal-dir to the ` +
       "WAL directory, or restore the data directory from a copy",
   );
@@ -53,8 +53,9 @@ export function segmentsIn(disk: Disk, wal: string): readonly SegmentName[] {
 
 export function requireDirectory(disk: Disk, path: string, what: string): void {
   const stat = attempt(() => disk.stat(path));
-  if (stat === undefined) throw new OfflineError(`${path} does not exist; use the path of ${what}`);
-  if (!stat.isDirectory) throw new OfflineError(`${path} is a file; use the path of ${what}`);
+  if (stat === undefined)
+    throw new OperatingError(`${path} does not exist; use the path of ${what}`);
+  if (!stat.isDirectory) throw new OperatingError(`${path} is a file; use the path of ${what}`);
 }
 
 /** Refuses if a process is using the directory, because files are changing. Changes nothing. */
@@ -68,8 +69,8 @@ export async function refuseRunning(places: MemberPaths, segments: readonly Segm
   if (foreign !== undefined) throw held(foreign.path, foreign.holder);
 }
 
-function held(path: string, holder: string): OfflineError {
-  return new OfflineError(
+function held(path: string, holder: string): OperatingError {
+  return new OperatingError(
     `${path} is in use by ${holder}, and its writes would look like corruption; stop that ` +
       "process first, or use a copy of the directory",
   );

@@ -3,10 +3,10 @@
 import { META_KEYS } from "../../api/storage-schema.ts";
 import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import { errorText } from "../../base/error-text.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { cutTornTail, type SegmentName } from "../../core/wal/index.ts";
 import { lockMemberDirectory } from "../../platform/data-directory-lock.ts";
 import { LockHeldError } from "../../platform/file-lock.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import { bigEndian } from "../check/check-position.ts";
 import { withStore } from "../check/check-store.ts";
 import { attempt } from "../disk-problem.ts";
@@ -31,7 +31,7 @@ export type WalRepairOutcome =
 
 /**
  * Looks for a torn tail and, with `apply`, cuts it off; a copy of the file is kept beside it.
- * Throws an `OfflineError` if there is no WAL, a process is using it, or the disk fails.
+ * Throws an `OperatingError` if there is no WAL, a process is using it, or the disk fails.
  */
 export async function repairWal(place: WalLocation, apply: boolean): Promise<WalRepairOutcome> {
   const { disk } = place;
@@ -51,7 +51,7 @@ export async function repairWal(place: WalLocation, apply: boolean): Promise<Wal
 
 async function acquire({ member, wal }: MemberPaths) {
   if (member === undefined) {
-    throw new OfflineError(
+    throw new OperatingError(
       `cannot determine whether a process is using ${wal}; also set --data-dir to the data ` +
         "directory it belongs to",
     );
@@ -59,10 +59,10 @@ async function acquire({ member, wal }: MemberPaths) {
   try {
     return await lockMemberDirectory({ memberDirectory: member, walDirectory: wal });
   } catch (cause) {
-    if (cause instanceof LockHeldError) throw new OfflineError(cause.message, { cause });
+    if (cause instanceof LockHeldError) throw new OperatingError(cause.message, { cause });
     const source = cause instanceof DiskError ? cause.cause : cause;
     const reason = errorText(source);
-    throw new OfflineError(
+    throw new OperatingError(
       `cannot lock ${member} (${reason}); make it writable for this user, or run this ` +
         "command as its owner",
       { cause },

@@ -19,7 +19,7 @@ export interface WalVerdict {
 
 /**
  * Reads a whole log, and its `.snap` files if they are next to it. Changes nothing. Throws an
- * `OfflineError` if there is no WAL, or a process is using it.
+ * `OperatingError` if there is no WAL, or a process is using it.
  */
 export async function verifyWal({ disk, dataDir, walDir }: WalLocation): Promise<WalVerdict> {
   const places = memberPaths(disk, dataDir, walDir);

@@ -4,10 +4,9 @@
 
 import { resolve } from "node:path";
 import { isBucketUrl } from "../../base/bucket-url.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import type { Call } from "../../cli/command.ts";
-import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import type { ArchiveFlags } from "../../cli/flags/recovery-flags.ts";
-import { offline, offlineNow } from "../../cli/util/database.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { type Catalog, type ChainBase, readCatalog } from "../read/catalog.ts";
 import { type ArchiveSource, chooseTimeline } from "../read/choose-timeline.ts";
@@ -24,25 +23,25 @@ export interface ListedArchive {
 }
 
 export async function listArchive(flags: ArchiveFlags): Promise<ListedArchive> {
-  const identities = offlineNow(() => readIdentities(flags.identity));
+  const identities = readIdentities(flags.identity);
   const disk = new NodeDisk();
   const { location } = flags;
   if (!isBucketUrl(location) && disk.stat(resolve(location))?.isDirectory !== true)
     throw noBackups(location, ": it is not a directory");
-  const all = await offline(readCatalog(disk, location));
+  const all = await readCatalog(disk, location);
   return { all, timeline: flags.timeline, identities };
 }
 
 /** @param flag the flag that has the target, for messages */
 export function sourceOf(listed: ListedArchive, target: Target, flag: string): ArchiveSource {
   if (listed.all.backups.length === 0) throw noBackups(listed.all.location, "");
-  const catalog = offlineNow(() => chooseTimeline(listed.all, target, listed.timeline));
+  const catalog = chooseTimeline(listed.all, target, listed.timeline);
   return { catalog, target, identities: listed.identities, flag };
 }
 
-function noBackups(location: string, cause: string): CommandFailure {
+function noBackups(location: string, cause: string): OperatingError {
   const text = `${location} has no backups${cause}; set --from to the place that has the backup files, such as DATA_DIR/backups`;
-  return new CommandFailure(ExitCode.error, text);
+  return new OperatingError(text);
 }
 
 /** Runs work on the archived keys of a revision or a time. */

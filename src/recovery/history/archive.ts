@@ -6,9 +6,9 @@ import { join } from "node:path";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { errorText } from "../../base/error-text.ts";
 import { behind, type KeyRange, spanOf } from "../../base/key-range.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import type { Call } from "../../cli/command.ts";
-import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
-import { offline } from "../../cli/util/database.ts";
+import { badArguments } from "../../cli/failures/exit-code.ts";
 import { longWork } from "../../cli/util/long-work.ts";
 import { type CallArchive, withArchiveThread } from "../../offline/build/build-in-worker.ts";
 import type { StepQuery } from "../read/archive-cursor.ts";
@@ -44,7 +44,7 @@ function temporaryDirectory(): string {
     return mkdtempSync(join(tmpdir(), "etcdx-archive-"));
   } catch (cause) {
     const text = `an archive is replayed in a temporary directory: ${errorText(cause)}; set TMPDIR`;
-    throw new CommandFailure(ExitCode.error, text, { cause });
+    throw new OperatingError(text, { cause });
   }
 }
 
@@ -67,7 +67,7 @@ export class Archive implements KeySource {
 
   /** Replays the archive to the source's target. */
   async open(source: ArchiveSource): Promise<Replayed> {
-    const opening = offline(this.#cursor("open", source, this.#directory));
+    const opening = this.#cursor("open", source, this.#directory);
     const target = await opening.finally(this.#clearProgress);
     ({ revision: this.revision, unixMs: this.unixMs } = target);
     return target;
@@ -77,7 +77,7 @@ export class Archive implements KeySource {
   async *changes(range: KeyRange, until: Target, content: StepQuery["content"]) {
     const query = { ...spanOf(range), until, content };
     for (;;) {
-      const { outcome, events, reached } = await offline(this.#cursor("step", query));
+      const { outcome, events, reached } = await this.#cursor("step", query);
       ({ revision: this.revision, unixMs: this.unixMs } = reached);
       if (outcome !== "more" || (events.length > 0 && content !== "previous"))
         this.#clearProgress();
@@ -90,13 +90,13 @@ export class Archive implements KeySource {
 
   /** What is uncertain about the revision that `changes` has reached for a time. */
   async warningsAt(target: Target, flag: string): Promise<string[]> {
-    const latest = await offline(this.#cursor("latestRevisionAt", target));
+    const latest = await this.#cursor("latestRevisionAt", target);
     return absenceWarnings(target, this.revision, latest, flag);
   }
 
   async *pieces(range: KeyRange, namesOnly = false): AsyncGenerator<readonly KeyValue[]> {
     for (let span = spanOf(range); ; ) {
-      const kvs = await offline(this.#cursor("pairs", span, namesOnly));
+      const kvs = await this.#cursor("pairs", span, namesOnly);
       const last = kvs.at(-1);
       if (last === undefined) return;
       yield kvs;
@@ -106,7 +106,7 @@ export class Archive implements KeySource {
 
   /** The pair that the last replayed put has written. It may have been deleted since. */
   lastPut(): Promise<KeyValue | undefined> {
-    return offline(this.#cursor("lastPut"));
+    return this.#cursor("lastPut");
   }
 
   superseded(): never {

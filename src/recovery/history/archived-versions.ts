@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { KeyRange } from "../../base/key-range.ts";
-import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import type { ChainBase } from "../read/catalog.ts";
 import type { ArchiveSource } from "../read/choose-timeline.ts";
 import { pointText, type Target, targetText } from "../read/target.ts";
@@ -80,7 +80,7 @@ export class ArchivedVersions {
     for (const text of remarks) this.#warn(text);
     if (unreadable.length === 0) return;
     const text = `the list is incomplete: ${unreadable.join("; ")}; add the segments of another member, or set --since to a later backup`;
-    throw new CommandFailure(ExitCode.error, text);
+    throw new OperatingError(text);
   }
 
   #start(): Target {
@@ -91,7 +91,7 @@ export class ArchivedVersions {
     if (first === undefined) return { kind: "latest" };
     if (isAfter(first, until)) {
       const text = `${catalog.location} lacks that period; its next backup has ${pointText(first)}`;
-      throw new CommandFailure(ExitCode.error, text);
+      throw new OperatingError(text);
     }
     if (since !== undefined)
       this.#warn(

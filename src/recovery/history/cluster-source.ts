@@ -5,7 +5,7 @@ import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import { behind, type KeyRange } from "../../base/key-range.ts";
-import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { type Client, type ClientOptions, RpcError, rangePieces } from "../../client/index.ts";
 import type { ClusterHistory } from "./cluster-history.ts";
 import type { KeySource } from "./key-source.ts";
@@ -128,7 +128,7 @@ class ClusterSource implements KeySource {
     }
   }
 
-  async #compacted(cause: RpcError): Promise<CommandFailure> {
+  async #compacted(cause: RpcError): Promise<OperatingError> {
     const { client, range, patienceMs } = this.#reading;
     const oldest = await oldestRevision(client, range.key, { deadlineMs: Date.now() + patienceMs });
     const text =
@@ -136,7 +136,7 @@ class ClusterSource implements KeySource {
         ? `revision ${this.revision} has been compacted: a restore or a recovery skipped it`
         : `revision ${this.revision} has been compacted; the oldest one available is ${oldest}; ` +
           "to keep a revision, run `snapshot save FILE` and read it with --snapshot FILE";
-    return new CommandFailure(ExitCode.error, text, { cause });
+    return new OperatingError(text, { cause });
   }
 }
 

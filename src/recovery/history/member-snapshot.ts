@@ -7,8 +7,8 @@ import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import { DiskError, type DiskFile } from "../../base/contracts/disk.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { siBytes } from "../../base/si-bytes.ts";
-import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { type Client, RpcError, snapshotStream, snapshotTimeoutMs } from "../../client/index.ts";
 import { diskSpace } from "../../platform/disk-space.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
@@ -71,6 +71,6 @@ export async function memberSnapshot(
     const isSteady = Math.max(pauseMs, Date.now() - lastPieceMs) < patienceMs;
     if (isSteady) return "the connection is too slow; raise --command-timeout";
     const text = `a snapshot timed out after ${siBytes(size)}, because this command or the member was paused; try again`;
-    throw new CommandFailure(ExitCode.error, text, { cause: error });
+    throw new OperatingError(text, { cause: error });
   }
 }

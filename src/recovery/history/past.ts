@@ -8,8 +8,8 @@ import {
 } from "../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../api/message-codec.ts";
 import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import type { Call } from "../../cli/command.ts";
-import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import {
   type CallOptions,
   type Client,
@@ -107,7 +107,7 @@ async function* watchOnce(
     if (isLate) throw new RpcError(GrpcCode.deadlineExceeded, "context deadline exceeded");
   } catch (error) {
     if (error instanceof WatchRefusedError) {
-      throw new CommandFailure(ExitCode.error, statusDetails(error.message), { cause: error });
+      throw new OperatingError(statusDetails(error.message), { cause: error });
     }
     // At its deadline, a member cancels the stream.
     if (!isLate && Date.now() < endMs) throw error;
@@ -172,7 +172,7 @@ export async function oldestRevision(
   return 1;
 }
 
-export function compactedMeanwhile(revision: number): CommandFailure {
+export function compactedMeanwhile(revision: number): OperatingError {
   const text = `the history was compacted to revision ${revision} while it was being read; try again`;
-  return new CommandFailure(ExitCode.error, text);
+  return new OperatingError(text);
 }

@@ -4,7 +4,7 @@ import { ActivityService, type TimesRequest, type TimesResponse } from "../../ap
 import type { Init } from "../../api/message-codec.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import { localTime } from "../../base/local-time.ts";
-import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { Client, type ClientOptions, RpcError } from "../../client/index.ts";
 
 /** A member that does not answer soon is left out. */
@@ -63,7 +63,7 @@ export class RevisionTimes {
 
   /**
    * The latest revision at a time in milliseconds since 1970.
-   * @throws {CommandFailure} if no member knows it
+   * @throws {OperatingError} if no member knows it
    * @throws {RpcError} if none answers
    */
   async revisionAt(
@@ -125,7 +125,7 @@ interface Answers {
   readonly problem: RpcError | undefined;
 }
 
-function unknown(reason: string, advice: string): CommandFailure {
+function unknown(reason: string, advice: string): OperatingError {
   const text = `${reason}; use ${advice}`;
-  return new CommandFailure(ExitCode.error, text);
+  return new OperatingError(text);
 }

@@ -2,9 +2,9 @@
 
 import { basename, dirname, join, resolve } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import type { BackupRecord } from "../../core/archive/index.ts";
 import type { ByteSource } from "../../core/bolt/index.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import {
   backupsAmong,
   backupTime,
@@ -90,7 +90,7 @@ export function isTruncated({ bytes, recorded }: BackupInfo): boolean {
 /** The scheduled backups in a directory, the newest first. */
 export function backupsIn(disk: Disk, directory: string): BackupInfo[] {
   if (disk.stat(resolve(directory))?.isDirectory !== true) {
-    throw new OfflineError(`${directory} has no backups: it is not a directory`);
+    throw new OperatingError(`${directory} has no backups: it is not a directory`);
   }
   const names = backupsAmong(disk.list(resolve(directory)));
   return names.map((name) => describeBackup(disk, join(directory, name)));
@@ -111,12 +111,12 @@ export function newestBackup(
     const oldest = all.at(-1)?.path;
     const what =
       oldest === undefined ? "no backups" : `no backup so old; the first is ${basename(oldest)}`;
-    throw new OfflineError(`${directory} has ${what}`);
+    throw new OperatingError(`${directory} has ${what}`);
   }
   const { revision = Number.POSITIVE_INFINITY } = chosen;
   const further = all.find((other) => (other.revision ?? 0) > revision);
   if (further === undefined || Number.isFinite(untilMs)) return chosen.path;
-  throw new OfflineError(
+  throw new OperatingError(
     `the newest backup, ${chosen.path}, has revision ${revision}, but ${further.path} has revision ` +
       `${further.revision}: ${advice}; see etcdx util snapshot list ${directory}`,
   );

@@ -16,6 +16,7 @@
 
 import { equalBytes } from "../../base/bytes.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import {
   fingerprintOf,
   hasNext,
@@ -25,7 +26,6 @@ import {
   type TimeMark,
 } from "../../core/archive/index.ts";
 import type { Entry } from "../../core/raft/index.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import type { SegmentFile } from "../files/index.ts";
 import type { Catalog, ChainBase } from "./catalog.ts";
 import type { ChosenTimeline } from "./choose-timeline.ts";
@@ -100,7 +100,7 @@ export class ChainReader {
     if (timelines().length > 1 && later.length > 0) found = later;
     const [fingerprint = start.fingerprint, other] = timelines();
     if (other !== undefined) {
-      throw new OfflineError(
+      throw new OperatingError(
         `${path} is continued by two timelines with the same cluster ID; move the segments of the ` +
           `wrong one away: ${found.map(({ file }) => file.path).join(", ")}`,
       );
@@ -195,7 +195,7 @@ export class ChainReader {
         ({ file, fingerprint }) =>
           `\n  --history ${file.timeline}/${fingerprint.toString(16)}  (${file.path})`,
       );
-      throw new OfflineError(
+      throw new OperatingError(
         `the timeline has two branches from entry ${ours.index} on; select one:${lines.join("")}`,
       );
     }

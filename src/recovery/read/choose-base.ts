@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Disk } from "../../base/contracts/disk.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { byPosition, fingerprintOf, overlapsAmong, type Window } from "../../core/archive/index.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import { newestBackup } from "./backups.ts";
 import type { Catalog, ChainBase } from "./catalog.ts";
 import { type Applied, ChainReader } from "./chain-reader.ts";
@@ -63,7 +63,7 @@ export async function* chainsTo(disk: Disk, source: ArchiveSource): AsyncGenerat
   }
   if (isFound) return;
   if (target.kind === "latest" || catalog.bases.length === 0)
-    throw new OfflineError(
+    throw new OperatingError(
       `${newest} is unreadable; set ${flag} to a revision or a time, or move it away`,
     );
   throw unreachable(source, "no backup is that old", undefined);
@@ -141,7 +141,7 @@ export function unreachable(
   { catalog: { bases, timelines }, target, flag }: ArchiveSource,
   reason: string,
   before: Window | undefined,
-): OfflineError {
+): OperatingError {
   const isAfter = ({ revision, unixMs }: ChainBase): boolean =>
     target.kind === "time"
       ? unixMs + BACKUP_START_MS_MAX > target.unixMs && revision > (before?.revision ?? 0)
@@ -152,5 +152,5 @@ export function unreachable(
   const advice = points.length === 0 ? "" : `; ${nearest} ${points.join(" and ")}`;
   const others = timelines.length > 1 ? "; snapshot list shows other timelines for --timeline" : "";
   const action = flag === undefined ? "restore to" : "read";
-  return new OfflineError(`cannot ${action} ${targetText(target)}: ${reason}${advice}${others}`);
+  return new OperatingError(`cannot ${action} ${targetText(target)}: ${reason}${advice}${others}`);
 }

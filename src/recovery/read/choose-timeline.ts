@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { OperatingError } from "../../base/operating-error.ts";
 import {
   byPosition,
   clusterOf,
@@ -11,7 +12,6 @@ import {
   type TimelineSpan,
   timelinesFor,
 } from "../../core/archive/index.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 import type { Catalog, ChainBase } from "./catalog.ts";
 import { targetText } from "./target.ts";
 
@@ -38,7 +38,7 @@ export interface ArchiveSource {
 
 /**
  * @param wanted the value of `--timeline`; empty to accept the only timeline that the target can mean
- * @throws {OfflineError} with a list of the timelines
+ * @throws {OperatingError} with a list of the timelines
  */
 export function chooseTimeline(catalog: Catalog, target: Target, wanted: string): ChosenTimeline {
   const [, name = "", branch] = /^(.*?)(?:\/([0-9a-f]{1,8}))?$/s.exec(wanted) ?? [];
@@ -137,8 +137,8 @@ export function conflictIn({ isLegacy, timeline, bases, segments }: ChosenTimeli
 export function conflictError(
   { timeline }: ChosenTimeline,
   paths: readonly string[],
-): OfflineError {
-  return new OfflineError(
+): OperatingError {
+  return new OperatingError(
     `timeline ${timeline} has files of two clusters, such as ${paths.join(" and ")}: name the ` +
       "backup to restore, or copy the files of one cluster to a directory for --from",
   );
@@ -164,7 +164,7 @@ function named({ timelines }: Catalog, name: string): TimelineSpan[] {
 /** Scripts read the list, so it keeps the earlier name of `--timeline`. */
 function timelineError(problem: string, spans: readonly TimelineSpan[], advice = "") {
   const lines = spans.map((span) => `\n  --history ${timelineText(span)}`);
-  return new OfflineError(
+  return new OperatingError(
     lines.length === 0 ? problem : `${problem}; select one:${lines.join("")}${advice}`,
   );
 }

@@ -5,7 +5,8 @@ import { isBucketUrl } from "../../base/bucket-url.ts";
 import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import { errorText } from "../../base/error-text.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
-import { BucketFailure, CorruptFile, OfflineError } from "../../store-conversion/errors.ts";
+import { OperatingError } from "../../base/operating-error.ts";
+import { BucketFailure, CorruptFile } from "../../store-conversion/errors.ts";
 import { isEncryptedFile } from "../files/index.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
@@ -57,7 +58,7 @@ export async function* plainBytes(
       : identities.length === 0
         ? "is encrypted: set --identity to the file with a private key"
         : "is encrypted to other keys than those in --identity";
-    throw new (isWrongIdentity(cause) ? OfflineError : CorruptFile)(`${path} ${problem}`, {
+    throw new (isWrongIdentity(cause) ? OperatingError : CorruptFile)(`${path} ${problem}`, {
       cause,
     });
   } finally {

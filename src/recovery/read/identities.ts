@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { closeSync, openSync, readSync } from "node:fs";
+import { OperatingError } from "../../base/operating-error.ts";
 import { systemErrorText } from "../../base/system-error.ts";
 import { encodingOf } from "../../base/text-encoding.ts";
 import { ageKeyKind } from "../../platform/age-keys.ts";
-import { OfflineError } from "../../store-conversion/errors.ts";
 
 const FILE_BYTES_MAX = 1024 * 1024;
 const STDIN = ["-", "/dev/stdin"];
@@ -17,13 +17,13 @@ export function readIdentities(path: string): string[] {
   if (keys.length > 0 && keys.every((key) => ageKeyKind(key) === "private")) return keys;
   const isLocked = /^(age-encryption\.org|-----BEGIN AGE)/.test(keys[0] ?? "");
   if (keys.length === 0)
-    throw new OfflineError(`${path} is not an identity file of age: it has no key`);
+    throw new OperatingError(`${path} is not an identity file of age: it has no key`);
   const cause = isLocked
     ? "it is encrypted; decrypt it with age -d first"
     : keys.some((key) => ageKeyKind(key) === "public")
       ? "it has a public key; use the file that age-keygen wrote"
       : "each line must be a comment or a key that starts with AGE-SECRET-KEY-1";
-  throw new OfflineError(`${path} is not an identity file of age: ${cause}`);
+  throw new OperatingError(`${path} is not an identity file of age: ${cause}`);
 }
 
 /** Reads in sequence, since the file may be a pipe. */
@@ -41,6 +41,8 @@ function textOf(path: string): string {
     }
     return new TextDecoder(encodingOf(bytes.subarray(0, length))).decode(bytes.subarray(0, length));
   } catch (cause) {
-    throw new OfflineError(`cannot read --identity ${path}: ${systemErrorText(cause)}`, { cause });
+    throw new OperatingError(`cannot read --identity ${path}: ${systemErrorText(cause)}`, {
+      cause,
+    });
   }
 }

@@ -5,6 +5,7 @@ import { equalBytes } from "../../base/bytes.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import {
   asApplied,
   fingerprintOf,
@@ -18,7 +19,7 @@ import { BoltReader } from "../../core/bolt/index.ts";
 import type { StoredEvent } from "../../core/mvcc/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { checkHash } from "../../store-conversion/check-hash.ts";
-import { CorruptFile, OfflineError } from "../../store-conversion/errors.ts";
+import { CorruptFile } from "../../store-conversion/errors.ts";
 import { EntryReplayer, importRows } from "../../store-conversion/index.ts";
 import { CountedSource, type ReportProgress } from "../../store-conversion/progress.ts";
 import { databasePosition } from "../files/index.ts";
@@ -115,7 +116,7 @@ async function importFirstIntact(
       ? "set --to to an earlier revision"
       : `use another copy of the backups, or set ${source.flag} to a point that another backup reaches`;
   const advice = `no earlier backup and its archive reach the target: ${remedy}`;
-  throw new OfflineError([...skipped, advice].join("; "));
+  throw new OperatingError([...skipped, advice].join("; "));
 }
 
 async function importBase(
@@ -129,7 +130,7 @@ async function importBase(
   const copy = join(directory, DECRYPTED);
   const path = await plainSnapshot(disk, base.path, identities, copy);
   await checkHash(disk, path, new AbortController().signal).catch((cause: unknown) => {
-    if (!(cause instanceof OfflineError)) throw cause;
+    if (!(cause instanceof OperatingError)) throw cause;
     throw new CorruptFile(`${base.path} is corrupt: its hash is wrong`, { cause });
   });
   const file = disk.open(path, "read");
@@ -137,7 +138,7 @@ async function importBase(
     const reader = new BoltReader(new CountedSource(file, 1, report));
     const { term, index, revision } = databasePosition(reader);
     if (term !== base.term || index !== base.index || revision !== base.revision)
-      throw new OfflineError(`${base.path} has revision ${revision}, not what its name says`);
+      throw new OperatingError(`${base.path} has revision ${revision}, not what its name says`);
     const options = { boundary: { consistentIndex: index, term }, withMembership: true };
     await importRows(disk, directory, reader, options, {
       clock: systemClock,

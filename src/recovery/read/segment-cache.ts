@@ -3,10 +3,11 @@
 import { basename } from "node:path";
 import { isBucketUrl } from "../../base/bucket-url.ts";
 import { type Disk, DiskError } from "../../base/contracts/disk.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { decodeSegment, type SegmentBody, SegmentError } from "../../core/archive/index.ts";
 import { BucketError } from "../../platform/s3-error.ts";
 import { createSha256 } from "../../platform/sha256.ts";
-import { BucketFailure, OfflineError } from "../../store-conversion/errors.ts";
+import { BucketFailure } from "../../store-conversion/errors.ts";
 import { ENCRYPTED_SUFFIX, type SegmentFile } from "../files/index.ts";
 import { plainBytes } from "./decryption.ts";
 
@@ -66,7 +67,7 @@ export class SegmentCache {
     } catch (error) {
       if (error instanceof BucketFailure) throw error;
       if (error instanceof SegmentError) return `${path} is corrupt: ${error.message}`;
-      if (error instanceof OfflineError || error instanceof DiskError) return error.message;
+      if (error instanceof OperatingError || error instanceof DiskError) return error.message;
       throw error;
     }
   }

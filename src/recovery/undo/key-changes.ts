@@ -3,7 +3,7 @@
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { binaryString } from "../../base/binary-string.ts";
 import { copyBytes } from "../../base/bytes.ts";
-import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { compactedMeanwhile } from "../history/past.ts";
 import type { KeyEvent } from "../read/key-event.ts";
 import type { Selection } from "./selection.ts";
@@ -60,7 +60,7 @@ export class KeyChanges {
     this.#bytes += BYTES_PER_KEY + key.length + (before?.value.length ?? 0);
     if (this.#bytes > BYTES_MAX) {
       const text = "the changed keys exceed 2 GiB; undo longer prefixes, one at a time";
-      throw new CommandFailure(ExitCode.error, text);
+      throw new OperatingError(text);
     }
   }
 

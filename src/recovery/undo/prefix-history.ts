@@ -5,11 +5,10 @@
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { binaryString } from "../../base/binary-string.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
 import { durationMs } from "../../cli/connect.ts";
-import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { relatedCommand, type UndoQuery, undoCommand } from "../../cli/keys/undo-query.ts";
-import { offlineNow } from "../../cli/util/database.ts";
 import { withinRateLimits } from "../../client/index.ts";
 import { type Archive, withArchive } from "../history/archive.ts";
 import { covers, endOfArchive, isBefore, listArchive } from "../history/archive-choice.ts";
@@ -60,7 +59,7 @@ export async function prefixHistory(query: UndoQuery): Promise<PrefixHistory> {
     return liveHistory(undo, await liveTarget(undo, advice), advice);
   }
   const { target, oldest } = undo;
-  const catalog = offlineNow(() => timelineOfCluster(listed.all, undo.clusterId, listed.timeline));
+  const catalog = timelineOfCluster(listed.all, undo.clusterId, listed.timeline);
   const source = { catalog, target, identities: listed.identities };
   if (listed.timeline === "") undo.warnings.push(...otherMeanings(source));
   const end = endOfArchive(catalog);
@@ -82,7 +81,7 @@ export async function prefixHistory(query: UndoQuery): Promise<PrefixHistory> {
       });
     } catch (error) {
       const isLive = target.kind === "revision" && target.revision >= oldest;
-      if (reading.isBinding || !isLive || !(error instanceof CommandFailure)) throw error;
+      if (reading.isBinding || !isLive || !(error instanceof OperatingError)) throw error;
       // Earlier releases did not read the archive while the cluster had the history.
       undo.warnings.push(`${NOT_COMPARED}: ${error.message}`);
       return liveHistory(undo, await liveTarget(undo, error.message), advice);
@@ -170,7 +169,7 @@ async function checkUnusedArchive(
     await archive.open({ ...source, target: LATEST });
     return relationOf(archive, end, undo, undo);
   }).catch((error: unknown) => {
-    if (!(error instanceof CommandFailure)) throw error;
+    if (!(error instanceof OperatingError)) throw error;
     undo.warnings.push(`${NOT_COMPARED}: ${error.message}`);
   });
   if (relation?.kind !== "different") return;
@@ -306,6 +305,6 @@ function resultOf(undo: Undo, targetRevision: number, changes: KeyChanges): Pref
   return { targetRevision, changes, wantsAllKeys, hasGap: false, warnings };
 }
 
-function failure(text: string): CommandFailure {
-  return new CommandFailure(ExitCode.error, text);
+function failure(text: string): OperatingError {
+  return new OperatingError(text);
 }

@@ -8,7 +8,7 @@ import {
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { binaryString } from "../../base/binary-string.ts";
-import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { type CallOptions, type Client, RpcError, WATCH_BACKLOG_MAX } from "../../client/index.ts";
 import type { ClusterHistory } from "../history/cluster-history.ts";
 
@@ -38,7 +38,7 @@ async function deletedAt(history: ClusterHistory, key: Uint8Array, current: numb
     if (last > 0) return last;
   }
   const text = `the key does not exist, and did not since revision ${oldest}, the oldest available`;
-  throw new CommandFailure(ExitCode.error, text);
+  throw new OperatingError(text);
 }
 
 /** Whether a key cannot be attached to this lease any more; false for no lease. */

@@ -5,6 +5,7 @@
 
 import { basename } from "node:path";
 import { setImmediate } from "node:timers/promises";
+import { OperatingError } from "../../../src/base/operating-error.ts";
 import { fingerprintOf, REVISIONS_AHEAD } from "../../../src/core/archive/index.ts";
 import { originPath, writeOrigin } from "../../../src/member/index.ts";
 import { backupTime, positionInName, segmentAt } from "../../../src/recovery/files/index.ts";
@@ -12,7 +13,6 @@ import { readCatalog } from "../../../src/recovery/read/catalog.ts";
 import { chainsTo } from "../../../src/recovery/read/choose-base.ts";
 import { chooseTimeline } from "../../../src/recovery/read/choose-timeline.ts";
 import { filesToPrune } from "../../../src/recovery/read/prune-timeline.ts";
-import { OfflineError } from "../../../src/store-conversion/errors.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { SimClock } from "../../support/harness/sim-clock.ts";
 import { SimDisk } from "../../support/harness/sim-disk.ts";
@@ -348,7 +348,7 @@ export class World {
         at = { ...at, ...state };
       }
     } catch (error) {
-      if (error instanceof OfflineError) return undefined;
+      if (error instanceof OperatingError) return undefined;
       throw error;
     }
   }

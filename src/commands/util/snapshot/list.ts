@@ -7,7 +7,6 @@ import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/ex
 import { outputFormat } from "../../../cli/flags/output-format.ts";
 import { drawTable } from "../../../cli/print/table.ts";
 import { ageText, utcText } from "../../../cli/util/backup-text.ts";
-import { offline } from "../../../cli/util/database.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 import { type BackupInfo, isTruncated } from "../../../recovery/read/backups.ts";
 import { type Catalog, readCatalog } from "../../../recovery/read/catalog.ts";
@@ -59,7 +58,7 @@ async function run(call: Call): Promise<number> {
     throw badArguments("snapshot list requires exactly one argument");
   }
   const format = outputFormat(call);
-  const catalog = await offline(readCatalog(new NodeDisk(), directory));
+  const catalog = await readCatalog(new NodeDisk(), directory);
   const backups = listed(catalog);
   if (backups.length === 0) terminal.error(`Warning: ${directory} has no backups\n`);
   const [rows, objects] = [backups.map((each) => cellsOf(each, format)), backups.map(objectOf)];

@@ -5,7 +5,6 @@ import { isBucketUrl } from "../../../base/bucket-url.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { boolFlag, durationFlag, textFlag } from "../../../cli/flags/flag.ts";
-import { offline, offlineNow } from "../../../cli/util/database.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 import { deleteObjects } from "../../../recovery/read/bucket-listing.ts";
 import { readCatalog } from "../../../recovery/read/catalog.ts";
@@ -41,15 +40,15 @@ async function run({ positional, values, terminal }: Call): Promise<number> {
   if (location === undefined || positional.length > 1 || timeline === "")
     throw badArguments("snapshot prune requires exactly one argument, and --timeline");
   const disk = new NodeDisk();
-  const catalog = await offline(readCatalog(disk, location));
+  const catalog = await readCatalog(disk, location);
   const retentionMs = values.changed("retention") ? values.counter("retention") / 1e6 : undefined;
-  const paths = offlineNow(() => filesToPrune(catalog, timeline, retentionMs));
+  const paths = filesToPrune(catalog, timeline, retentionMs);
   if (values.bool("dry-run")) {
     terminal.out(paths.map((path) => `${path}\n`).join(""));
     return ExitCode.success;
   }
-  if (isBucketUrl(location)) await offline(deleteObjects(paths));
-  else for (const path of paths) offlineNow(() => disk.removeTree(resolve(path)));
+  if (isBucketUrl(location)) await deleteObjects(paths);
+  else for (const path of paths) disk.removeTree(resolve(path));
   terminal.out(`Deleted ${paths.length} files of timeline ${timeline}\n`);
   return ExitCode.success;
 }

@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { errorText } from "../../../base/error-text.ts";
 import { invariant } from "../../../base/invariant.ts";
+import { OperatingError } from "../../../base/operating-error.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import type { FlagValues } from "../../../cli/flags/flag.ts";
@@ -14,7 +15,6 @@ import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { type ChosenBackup, chosenBackup } from "../../../cli/util/chosen-backup.ts";
 import { type ConsoleFields, logRescued, logToConsole } from "../../../cli/util/console-log.ts";
-import { offline, offlineNow } from "../../../cli/util/database.ts";
 import { longWork } from "../../../cli/util/long-work.ts";
 import {
   bumpFor,
@@ -109,7 +109,7 @@ const CALLER = "snapshot/v3_snapshot.go";
 
 /** LMDB, which a restore needs in either format, is untested on Windows and fails under Wine. */
 function explainOnWindows(cause: unknown): never {
-  if (process.platform !== "win32" || cause instanceof CommandFailure) throw cause;
+  if (process.platform !== "win32" || cause instanceof OperatingError) throw cause;
   const advice = "restore on the member's machine, or in WSL 2 (wsl --install)";
   throw new CommandFailure(ExitCode.error, `${errorText(cause)}; ${advice}`, { cause });
 }
@@ -136,9 +136,9 @@ async function run(call: Call): Promise<number> {
       );
     },
   });
-  const members = await offline(restoredMembers(request, addressOf));
+  const members = await restoredMembers(request, addressOf);
   const disk = new NodeDisk();
-  offlineNow(() => checkTargets(disk, request));
+  checkTargets(disk, request);
   const isHelped = isPersonHelped(call.program, terminal);
   const fields = describeRestore(request, values);
   const print = (lines: readonly string[]): void => {
@@ -290,7 +290,7 @@ function restoreRequest(
   return {
     snapshot,
     archive,
-    identities: offlineNow(() => readIdentities(values.ownText("identity"))),
+    identities: readIdentities(values.ownText("identity")),
     dataDir: values.text("data-dir") || `${name}.etcd`,
     walDir: values.text("wal-dir"),
     format: directoryFormat(values, program.isExact === true),
