@@ -40,20 +40,15 @@ export class DescriptorOutput implements LogOutput {
   dropped = 0;
   readonly #fd: number;
   readonly #release: () => void;
-  readonly #beforeRetry: () => void;
   readonly #lines: Buffer[] = [];
   #bytes = 0;
   #retry: NodeJS.Timeout | undefined;
   #isClosed = false;
 
-  /**
-   * `release` closes the descriptor, if it belongs to this output. `beforeRetry` runs before each
-   * later attempt to write the buffered lines.
-   */
-  constructor(fd: number, release = (): void => {}, beforeRetry = (): void => {}) {
+  /** `release` closes the descriptor, if it belongs to this output. */
+  constructor(fd: number, release = (): void => {}) {
     this.#fd = fd;
     this.#release = release;
-    this.#beforeRetry = beforeRetry;
   }
 
   write(line: string, isLast: boolean): void {
@@ -88,7 +83,6 @@ export class DescriptorOutput implements LogOutput {
 
   #retryNow(): void {
     this.#retry = undefined;
-    this.#beforeRetry();
     this.drain();
   }
 

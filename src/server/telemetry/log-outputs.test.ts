@@ -91,6 +91,13 @@ test("a backlog of short lines reaches its file, although no later line is logge
   await expect.poll(bytesRead, { interval: 1 }).toBe(count * line.length);
 });
 
+test("a lost line is counted, although no later line is logged", async () => {
+  const outputs = await LogOutputs.open(["/dev/full"], noStreams);
+  onTestFinished(() => outputs.close());
+  write(outputs, "lost\n");
+  await expect.poll(() => outputs.dropped).toBe(1);
+});
+
 test.each(["stream", "file"])(
   "with an unread pipe as the %s, each line arrives whole and in order, or is counted",
   async (kind) => {

@@ -13,6 +13,7 @@ import type { LogRotation } from "./rotating-file.ts";
 const OPEN_MS_MAX = 2000;
 /** A process that has exited is replaced at the next line, but not more often than this. */
 const RESTART_MS_MIN = 1000;
+const CONFIRMATION_POLL_MS = 20;
 
 /** The process's descriptor of a file that is already open. */
 export const INHERITED_FD = 3;
@@ -52,6 +53,7 @@ export class ProcessOutput implements LogOutput {
   #restartAtMs = 0;
   #unconfirmed = 0;
   #dropped = 0;
+  #poll: NodeJS.Timeout | undefined;
 
   /** `file` may be the descriptor of an open file. */
   constructor(file: LogFile | number) {
@@ -78,6 +80,17 @@ export class ProcessOutput implements LogOutput {
     output?.write(line, isLast);
     if (output === undefined || output.dropped !== before) this.#dropped++;
     else this.#unconfirmed += line.split("\n").length - 1;
+    this.#pollUntilConfirmed();
+  }
+
+  /** The child stops copying lines once unread confirmations have filled the socket. */
+  #pollUntilConfirmed(): void {
+    if (this.#unconfirmed === 0) return;
+    this.#poll ??= setTimeout(() => {
+      this.#poll = undefined;
+      this.#readConfirmations();
+      this.#pollUntilConfirmed();
+    }, CONFIRMATION_POLL_MS).unref();
   }
 
   flush(): void {
@@ -153,12 +166,7 @@ export class ProcessOutput implements LogOutput {
       text += part;
       if (text.endsWith("\n")) opened.resolve(JSON.parse(text));
     });
-    // The child stops copying lines once unread confirmations have filled the socket.
-    const output = new DescriptorOutput(
-      fd,
-      () => input.destroy(),
-      () => this.#readConfirmations(),
-    );
+    const output = new DescriptorOutput(fd, () => input.destroy());
     return { fd, output, opened: opened.promise, started: started.promise };
   }
 }
