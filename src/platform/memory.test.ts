@@ -73,59 +73,29 @@ test("a frozen young generation keeps its size, and another one grows", async ()
   expect(light).toBeLessThanOrEqual(16);
 });
 
-const isOptimized = (setup: string) =>
-  run(
-    `${setup}
+test("a function is optimized after a thousand calls, unless that is suspended", async () => {
+  const isOptimized = (setup: string) =>
+    run(
+      `${setup}
       const next = (call) => (call.id * 31 + call.step) % 1009;
       for (let id = 0; id < 2000; id++) Reflect.apply(next, undefined, [{ id, step: 1 }]);
       console.log(new Function("f", "return %ActiveTierIsTurbofan(f)")(next));`,
-    ["--allow-natives-syntax", "--no-concurrent-recompilation", "--no-use-osr"],
-  );
-
-test("a function is optimized after a thousand calls, unless a short-lived thread runs", async () => {
+      ["--allow-natives-syntax", "--no-concurrent-recompilation", "--no-use-osr"],
+    );
   expect(await isOptimized("memory.optimizeEarly();")).toBe(true);
   expect(await isOptimized("")).toBe(false);
 
-  const module = JSON.stringify(new URL("./worker-thread.ts", import.meta.url));
-  const twoThreads = `import { WorkerThread } from ${module};
-    memory.optimizeEarly();
-    const url = new URL("data:text/javascript,setInterval(() => {}, 1000)");
-    const threads = ["a", "b"].map((name) => new WorkerThread(url, { name, isShortLived: true }));
-    await threads[0].stop();`;
-  expect(await isOptimized(twoThreads)).toBe(false);
-  expect(await isOptimized(`${twoThreads} await threads[1].stop();`)).toBe(true);
+  const suspended = "memory.optimizeEarly(); memory.setEarlyOptimizationSuspended(true);";
+  expect(await isOptimized(suspended)).toBe(false);
+  expect(await isOptimized(`${suspended} memory.setEarlyOptimizationSuspended(false);`)).toBe(true);
 });
 
-test("a brief suspension ends with one timer of a second, which a further one restarts", async () => {
-  const after = (steps: string) =>
-    isOptimized(`import assert from "node:assert";
-      const timers = [];
-      globalThis.setTimeout = (end, delayMs) => {
-        assert.equal(delayMs, 1000);
-        const timer = { end, restarts: 0, unref: () => timer, refresh: () => timer.restarts++ };
-        timers.push(timer);
-        return timer;
-      };
-      const suspend = memory.suspendEarlyOptimizationBriefly;
-      memory.optimizeEarly();
-      ${steps}`);
-  const twice = "suspend(); suspend(); assert.equal(timers[0].restarts, 1); timers[0].end();";
-  expect(await after(twice)).toBe(true);
-  expect(await after(`${twice} suspend();`)).toBe(false);
-});
-
-test("a brief suspension does not keep the process alive", async () => {
-  const program = `memory.suspendEarlyOptimizationBriefly();
-    console.log(process.getActiveResourcesInfo().includes("Timeout"));`;
-  expect(await run(program)).toBe(false);
-});
-
-test("a short-lived thread sets no flag in a program that has not asked for early optimization", async () => {
+test("a suspension sets no flag in a program that has not asked for early optimization", async () => {
   const program = `import { cachedDataVersionTag } from "node:v8";
     const before = cachedDataVersionTag();
-    const resume = memory.suspendEarlyOptimization();
+    memory.setEarlyOptimizationSuspended(true);
     const during = cachedDataVersionTag();
-    resume();
+    memory.setEarlyOptimizationSuspended(false);
     console.log(JSON.stringify([during === before, cachedDataVersionTag() === before]));`;
   expect(await run(program)).toEqual([true, true]);
 });

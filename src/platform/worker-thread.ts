@@ -5,7 +5,6 @@ import { errorText } from "../base/error-text.ts";
 import { invariant } from "../base/invariant.ts";
 import { leaveRemovedDirectory } from "../base/working-directory.ts";
 import { type ArgumentsOf, CallChannel, type CallMessage, type ResultOf } from "./call-channel.ts";
-import { suspendEarlyOptimization } from "./memory.ts";
 
 export interface WorkerThreadOptions {
   /** For errors and debuggers. */
@@ -13,8 +12,6 @@ export interface WorkerThreadOptions {
   /** The functions that the thread may call. */
   readonly handlers?: object;
   readonly resourceLimits?: ResourceLimits;
-  /** The thread ends after one job, and its compiled code with it. */
-  readonly isShortLived?: boolean;
 }
 
 /**
@@ -26,7 +23,7 @@ export class WorkerThread<Calls> {
   readonly #worker: Worker;
   readonly #channel: CallChannel<Calls>;
 
-  constructor(url: URL, { handlers = {}, isShortLived = false, ...options }: WorkerThreadOptions) {
+  constructor(url: URL, { handlers = {}, ...options }: WorkerThreadOptions) {
     const { name } = options;
     leaveRemovedDirectory();
     const worker = new Worker(url, options);
@@ -36,7 +33,6 @@ export class WorkerThread<Calls> {
       channel.fail(new Error(`the ${name} thread failed: ${errorText(cause)}`, { cause }));
     });
     worker.on("exit", (code) => channel.fail(`the ${name} thread exited with code ${code}`));
-    if (isShortLived) worker.once("exit", suspendEarlyOptimization());
     worker.unref();
     this.#name = name;
     this.#worker = worker;

@@ -36,7 +36,6 @@ export interface StartedExport {
 export class StoreExport {
   readonly #thread = new WorkerThread<ExportCalls>(threadUrl("export-thread", import.meta.url), {
     name: "store export",
-    isShortLived: true,
     handlers: { releaseStore: () => this.#releaseStore() } satisfies ExportParent,
   });
   readonly #store: ExportedStore;

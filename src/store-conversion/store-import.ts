@@ -8,7 +8,7 @@ import type { ImportCalls, ImportJob } from "./import-thread.ts";
 /** Builds a store from a database in a separate thread; returns the snapshot that describes it. */
 export async function importInWorker(job: ImportJob): Promise<Snapshot> {
   const url = threadUrl("import-thread", import.meta.url);
-  const thread = new WorkerThread<ImportCalls>(url, { name: "store import", isShortLived: true });
+  const thread = new WorkerThread<ImportCalls>(url, { name: "store import" });
   try {
     return await thread.call("importStore", job);
   } finally {

@@ -34,7 +34,6 @@ export type { AuthChange, AuthChanged, AuthChangeFacts } from "./auth.ts";
 export { addsLongName } from "./auth.ts";
 export { leastVersion } from "./least-version.ts";
 export { entryAddsLongName } from "./long-name-entry.ts";
-export { entryHasManyOperations, hasManyOperations } from "./many-operations.ts";
 export { Permissions } from "./permission.ts";
 export { executeRange, isWhole as isWholeRange, projectionOf as keyProjection } from "./range.ts";
 export { Rejections } from "./rejections.ts";

@@ -113,7 +113,6 @@ export function buildBase(opened: Opened): MemberBase {
     logger,
     observer: logCompactions(diskMetrics(metrics), engines.store, backend, logger),
     proposed: requests.proposed,
-    onManyOperations: opened.onManyOperations,
     failed,
     openReceived: (index) => openReceivedStore(disk, paths, index, logger),
   });

@@ -15,8 +15,6 @@ export interface Platform {
   readonly random: Random;
   /** Told when the load changes. Only the owner of the process may tune V8 for it. */
   readonly onLoad?: (load: Load) => void;
-  /** Called when a transaction with many operations is received or appended, likewise to tune V8. */
-  readonly onManyOperations?: (() => void) | undefined;
   /** Sizes of the log, which tests make small. */
   readonly wal?: WalOptions;
 }

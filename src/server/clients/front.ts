@@ -11,7 +11,7 @@ import type { ServerConfig } from "../config/index.ts";
 import type { IsExempt } from "../h2/index.ts";
 import { GrpcEndpoint, type GrpcEndpointOptions } from "../h2/index.ts";
 import { createHttpHandler, type Endpoints, Protocols } from "../http/index.ts";
-import { JsonGateway, type JsonGatewayOptions } from "../json-gateway/index.ts";
+import { JsonGateway } from "../json-gateway/index.ts";
 import { certificateNameOf } from "../tls/index.ts";
 import type { Acceptor } from "./client-ports.ts";
 import type { SharedLoad } from "./shared-load.ts";
@@ -51,7 +51,6 @@ export interface FrontOptions
   readonly endpoints: Endpoints;
   readonly logger: Logger;
   readonly load: SharedLoad;
-  readonly onManyOperations?: JsonGatewayOptions["onManyOperations"];
 }
 
 /** Everything between the sockets of clients and the methods: gRPC, JSON and HTTP on one port. */
@@ -59,7 +58,7 @@ export class Front implements Acceptor {
   readonly grpc: GrpcEndpoint;
   readonly #protocols: Protocols;
 
-  constructor({ config, endpoints, logger, load, onManyOperations, ...options }: FrontOptions) {
+  constructor({ config, endpoints, logger, load, ...options }: FrontOptions) {
     const requestBytesMax = config.maxRequestBytes + GRPC_OVERHEAD_BYTES;
     const http = createHttpHandler({
       access: config.http,
@@ -92,7 +91,6 @@ export class Front implements Acceptor {
       calls: this.grpc.calls,
       requestBytesMax: JSON_BYTES_PER_BYTE * requestBytesMax,
       certificateNameOf,
-      onManyOperations,
     });
     this.#protocols = new Protocols(this.grpc, http, config.listenClientHttpUrls.length > 0);
   }

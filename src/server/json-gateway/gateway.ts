@@ -20,16 +20,11 @@ export interface JsonGatewayOptions {
   /** Maximum size of a request; larger ones are refused. */
   readonly requestBytesMax: number;
   readonly certificateNameOf: (socket: Socket) => string | undefined;
-  /** Called before a request with many operations is parsed. */
-  readonly onManyOperations?: (() => void) | undefined;
 }
 
 import { REQUEST_RESERVE_SHARE } from "../h2/index.ts";
 
 const EMPTY = Buffer.from("{}");
-/** A compare is one object, and an operation two. */
-const MANY_OBJECTS = 1000;
-const OPEN_BRACE = 0x7b;
 
 /** etcd's API as JSON over HTTP: every path below `/v3/`. */
 export class JsonGateway {
@@ -89,7 +84,7 @@ export class JsonGateway {
     response: HttpResponse,
   ): Promise<void> {
     const { calls } = this.#options;
-    const message = this.#encode(route, (await documents.next()) ?? EMPTY);
+    const message = encodeJson(route.request.typeName, (await documents.next()) ?? EMPTY);
     documents.release();
     if (response.destroyed) return;
     if (isLate(origin, calls)) {
@@ -123,7 +118,7 @@ export class JsonGateway {
       while (!exchange.isOver) {
         const document = await documents.next();
         if (document === undefined) break;
-        await exchange.send(call, this.#encode(route, document));
+        await exchange.send(call, encodeJson(route.request.typeName, document));
       }
       call.halfClose();
     } catch (error) {
@@ -131,20 +126,6 @@ export class JsonGateway {
     }
     await exchange.over;
   }
-
-  #encode(route: Route, document: Buffer): Uint8Array {
-    if (hasManyObjects(document)) this.#options.onManyOperations?.();
-    return encodeJson(route.request.typeName, document);
-  }
-}
-
-/** An estimate, which needs no parsing. Keys and values are base64, which has no braces. */
-function hasManyObjects(document: Buffer): boolean {
-  let count = 0;
-  for (let at = document.indexOf(OPEN_BRACE); at >= 0; at = document.indexOf(OPEN_BRACE, at + 1)) {
-    if (++count >= MANY_OBJECTS) return true;
-  }
-  return false;
 }
 
 function isLate({ deadlineMs }: CallOrigin, calls: LocalCalls): boolean {

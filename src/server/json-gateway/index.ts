@@ -5,5 +5,5 @@
  *
  * Not here: HTTP itself and who may use it (`server/http`), the methods (`server/grpc`).
  */
-export { JsonGateway, type JsonGatewayOptions } from "./gateway.ts";
+export { JsonGateway } from "./gateway.ts";
 export { answerText, hasSecrets, requestText } from "./message-text.ts";

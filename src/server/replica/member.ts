@@ -88,7 +88,6 @@ export interface MemberDependencies {
   readonly logger: Logger;
   readonly observer: DiskObserver;
   readonly proposed: LoopDependencies["proposed"];
-  readonly onManyOperations?: LoopDependencies["onManyOperations"];
   /** The member cannot continue. Called once. */
   readonly failed: (error: Error) => void;
   /** Replaces the store by the state received from a leader for this entry. */
@@ -129,10 +128,14 @@ export class Member {
 
   constructor(dependencies: MemberDependencies) {
     this.#dependencies = dependencies;
-    const { options, state, backend, engines, clock, timers, logger, observer } = dependencies;
-    const { replica, store } = engines;
+    const { options, state, backend, engines, clock, timers, logger, observer, proposed } =
+      dependencies;
+    const { replica, store, leases, auth, requestIds } = engines;
     const failed = (error: unknown): void => this.fail(error);
-    this.loop = new ReplicaLoop({ ...engines, ...dependencies }, { ...options, ...state.identity });
+    this.loop = new ReplicaLoop(
+      { replica, store, leases, auth, requestIds, clock, timers, logger, proposed },
+      { ...options, ...state.identity },
+    );
     const { alarms, quota } = engines;
     this.noSpace = new NoSpaceAlarm({ replica: this.loop, alarms, logger });
     this.#log = new LogWriter({

@@ -3,7 +3,6 @@
 import { KVService, RangeRequest } from "../../../api/gen/etcdserverpb.ts";
 import type { RpcError } from "../../../api/rpc-errors.ts";
 import {
-  hasManyOperations,
   isReadOnly,
   isSerializable,
   type Request,
@@ -34,8 +33,6 @@ export interface KvOptions {
   /** Memory for the changes of one request; unlimited by default. */
   readonly entryBytesMax?: number;
   readonly until?: Until;
-  /** Called before a transaction with many operations is decoded. */
-  readonly onManyOperations?: (() => void) | undefined;
 }
 
 /** `etcdserverpb.KV`: validates requests, then proposes writes and serves reads. */
@@ -47,12 +44,10 @@ export class KvService {
   readonly #quotas: KvOptions["quotas"];
   readonly #access: Access;
   readonly #deletes: DeleteCheck;
-  readonly #onManyOperations: KvOptions["onManyOperations"];
 
   constructor(options: KvOptions) {
     this.#replica = options.replica;
     this.#txnOperationsMax = options.txnOperationsMax;
-    this.#onManyOperations = options.onManyOperations;
     this.#space = options.space;
     this.#quotas = options.quotas;
     this.#access = options.access;
@@ -103,7 +98,6 @@ export class KvService {
   };
 
   readonly #txn = (call: UnaryCall, message: Uint8Array): void => {
-    if (hasManyOperations(message)) this.#onManyOperations?.();
     const prepared = this.#prepare("txn", call, message);
     const { request } = prepared;
     if (request.kind !== "txn" || !isReadOnly(request.txn)) {
