@@ -17,15 +17,10 @@ const usual = {
   hash: 1 as number | undefined,
   compactRevision: -1,
   isBusy: false,
-  release: "0.10.0",
 };
-/** Members of a cluster that was restored twice with a bump. */
-const NEW = { compactRevision: 3, revision: 2_000_000_005 };
-const OLD = { ...NEW, release: "0.9.0" };
-const unbumped = (facts: object) => ({ ...facts, revision: 5 });
 
 function member(facts: Partial<typeof usual>, at: number) {
-  let { index, revision, hash, compactRevision, isBusy, release } = { ...usual, ...facts };
+  let { index, revision, hash, compactRevision, isBusy } = { ...usual, ...facts };
   const call = async ({ path }: { path: string }) => {
     if (path === MaintenanceService.hashKV.path) {
       if (hash === undefined) throw new Error("permission denied");
@@ -35,8 +30,7 @@ function member(facts: Partial<typeof usual>, at: number) {
     const raftAppliedIndex = isBusy ? index++ - 1 : index;
     return StatusResponse.create({ header, raftIndex: index, raftAppliedIndex, dbSizeInUse: 100 });
   };
-  const program = async () => ({ isEtcdx: true, release });
-  return { name: `n${at + 1}`, call: call as Client["call"], program };
+  return { name: `n${at + 1}`, call: call as Client["call"] };
 }
 
 test.each<[string, Partial<typeof usual>[], string[]]>([
@@ -47,16 +41,6 @@ test.each<[string, Partial<typeof usual>[], string[]]>([
   ["the same while entries are applied", [{}, {}, { revision: 9, isBusy: true }], []],
   ["one that lags", [{}, {}, { index: 9, revision: 4 }], []],
   ["one that has compacted already", [{}, {}, { hash: 2, compactRevision: 3 }], []],
-  ["another hash among members of 0.9.0", [OLD, OLD, { ...OLD, hash: 2 }], ["n3"]],
-  ["another hash of 0.9.0 without a bump", [NEW, NEW, { ...OLD, hash: 2 }].map(unbumped), ["n3"]],
-  ["another revision of 0.9.0", [NEW, NEW, { ...OLD, hash: 2, revision: 2e9 }], ["n3"]],
-  ["the hash of 0.9.0 after bumps", [NEW, NEW, { ...OLD, hash: 2 }], []],
-  [
-    "two upgraded members that differ",
-    [NEW, { ...NEW, hash: 3 }, { ...OLD, hash: 2 }],
-    ["n1", "n2"],
-  ],
-  ["another hash of 0.9.0 without a compaction", [{}, {}, { release: "0.9.0", hash: 2 }], ["n3"]],
 ])("%s", async (_, facts, diverged) => {
   expect((await compareMembers(facts.map(member), LIMITS)).diverged).toEqual(diverged);
 });
@@ -68,8 +52,6 @@ test.each<[string, Partial<typeof usual>[], number?]>([
     "the members differ in version or last compaction, so their hashes do too",
     [{}, { compactRevision: 3 }],
   ],
-  ["", [OLD, NEW, NEW]],
-  [expect.stringContaining("compare them after the upgrade"), [{ ...OLD, hash: 2 }, NEW, NEW]],
   ["the stores are too large", [{}, {}], 99],
   ["fewer than two members respond", [{}]],
 ])("a comparison says what it has left out: %j", async (problem, facts, bytesMax = 100) => {

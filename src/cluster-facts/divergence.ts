@@ -5,21 +5,10 @@ import {
   MaintenanceService,
   type StatusResponse,
 } from "../api/gen/etcdserverpb.ts";
-import { REVISIONS_AHEAD } from "../base/revision-key.ts";
 import { failureText } from "../client/failure-text.ts";
-import { hasLegacyHash, type MetricFacts } from "../core/diagnosis/index.ts";
 import type { MemberAccess } from "./member-state.ts";
 
 const STATUS_MS = 10_000;
-const UPGRADE_TEXT =
-  "the hashes differ, which is normal after revision bumps while some members run etcdx 0.9.0 or earlier: compare them after the upgrade";
-
-type Program = Pick<MetricFacts, "isEtcdx" | "release">;
-
-export interface ComparedMember extends MemberAccess {
-  /** Reads the member's metrics, since its status has only the version of etcd. */
-  readonly program: () => Promise<Program | undefined>;
-}
 
 /** Hashing reads all of a store. Stores above `bytesMax` are only compared by their revisions. */
 export interface HashLimits {
@@ -40,12 +29,10 @@ interface Reading {
   /** Whether it applied nothing meanwhile: etcd reads index and revision at different times. */
   readonly isIdle: boolean;
   readonly hash: HashKVResponse | undefined;
-  /** Read only if the hashes differ. */
-  readonly program: Program | undefined;
 }
 
 export async function compareMembers(
-  members: readonly ComparedMember[],
+  members: readonly MemberAccess[],
   limits: HashLimits,
 ): Promise<Comparison> {
   if (members.length < 2) return { diverged: [], problem: "fewer than two members respond" };
@@ -74,28 +61,19 @@ export async function compareMembers(
     ),
   );
   const after = await statuses();
-  const areEqual = new Set(hashes.flatMap((response) => response?.hash ?? [])).size <= 1;
-  const programs = areEqual ? [] : await Promise.all(members.map(({ program }) => program()));
   const readings = members.flatMap(({ name }, at): Reading[] => {
     const [first, status] = [before[at], after[at]];
     if (first === undefined || status === undefined) return [];
     const isIdle = isIdleBetween(first, status);
-    return [{ name, status, isIdle, hash: hashes[at], program: programs[at] }];
+    return [{ name, status, isIdle, hash: hashes[at] }];
   });
   if (
     problems.size === 0 &&
     readings.some((one) => readings.some((other) => !areComparable(one, other)))
   )
     problems.add("the members differ in version or last compaction, so their hashes do too");
-  if (readings.some((one) => readings.some((other) => mayDifferByRelease(one, other))))
-    problems.add(UPGRADE_TEXT);
   const diverged = readings
-    .filter((one) => {
-      const compared = readings.filter((other) => !mayDifferByRelease(one, other));
-      const inAnyWay = readings.filter((other) => differ(one, other));
-      const inHash = compared.filter((other) => hashesDiffer(one, other));
-      return 2 * inAnyWay.length >= readings.length || 2 * inHash.length >= compared.length;
-    })
+    .filter((one) => 2 * readings.filter((other) => differ(one, other)).length >= readings.length)
     .map(({ name }) => name);
   return { diverged, problem: [...problems].join("; ") };
 }
@@ -115,14 +93,6 @@ function areComparable({ hash, status }: Reading, other: Reading): boolean {
   return isSameRange && status.version === other.status.version;
 }
 
-/** After a compaction, etcdx 0.9.0 and later releases hash the rows of revision bumps differently. */
-function mayDifferByRelease(one: Reading, other: Reading): boolean {
-  if (!one.program?.isEtcdx || !other.program?.isEtcdx || !hashesDiffer(one, other)) return false;
-  const isCompacted = one.hash?.compactRevision !== -1;
-  const mayBeBumped = revisionOf(one.status) >= REVISIONS_AHEAD;
-  return isCompacted && mayBeBumped && hasLegacyHash(one.program) !== hasLegacyHash(other.program);
-}
-
 function hashesDiffer(one: Reading, other: Reading): boolean {
   return areComparable(one, other) && one.hash?.hash !== other.hash?.hash;
 }
@@ -137,7 +107,7 @@ function differ(one: Reading, other: Reading): boolean {
   ) {
     return true;
   }
-  return hashesDiffer(one, other) && !mayDifferByRelease(one, other);
+  return hashesDiffer(one, other);
 }
 
 function revisionOf({ header }: StatusResponse): number {

@@ -14,8 +14,8 @@ import { failureAdvice, failureText, isTimeout } from "../client/failure-text.ts
 import { Client, type ClientOptions, parseEndpoint, RpcError } from "../client/index.ts";
 import type { EndpointFacts } from "../core/diagnosis/index.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { type ComparedMember, compareMembers, type HashLimits } from "./divergence.ts";
-import { isObserver, type MemberState } from "./member-state.ts";
+import { compareMembers, type HashLimits } from "./divergence.ts";
+import { isObserver, type MemberAccess, type MemberState } from "./member-state.ts";
 import { MetricsReader } from "./metrics-reader.ts";
 
 /** Time limit for a member's status, and the same for a member that did not answer before. */
@@ -124,15 +124,13 @@ export class Poll {
   }
 
   /** The members that answer, except observers, to be called one by one. */
-  members(): readonly ComparedMember[] {
+  members(): readonly MemberAccess[] {
     const members = this.#state.members.filter((member) => !isObserver(member));
     return members.flatMap((member) => {
       const address = this.#reaching(member.id);
       if (address === undefined) return [];
-      const { client, endpoint } = address;
-      // The last reading can be from before an upgrade.
-      const program = async () => (await this.#metrics.read(endpoint)) ?? member.measured?.metrics;
-      return [{ name: member.name, call: client.call.bind(client), program }];
+      const { client } = address;
+      return [{ name: member.name, call: client.call.bind(client) }];
     });
   }
 

@@ -8,12 +8,15 @@
 //
 // With `--from DIRECTORY`, the cluster begins as the built checkout of an earlier etcdx release, and is
 // upgraded and rolled back on the same data directories. While it is mixed, a leader of each release is killed.
+// It was restored twice with a revision bump, and its corruption checks must raise no alarm.
 
+import { execFile } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
-import { inspect, isDeepStrictEqual, parseArgs } from "node:util";
-import { TestCluster } from "../support/harness/cluster.ts";
+import { inspect, isDeepStrictEqual, parseArgs, promisify } from "node:util";
+import { KVService, MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
+import { type ClusterOptions, TestCluster } from "../support/harness/cluster.ts";
 import { ClusterLoad } from "../support/harness/cluster-load.ts";
 import {
   etcdxCommand,
@@ -29,6 +32,13 @@ const LANES = 4;
 /** Puts between two steps, so that each member has to catch up. */
 const PUTS_BETWEEN = 300;
 const POSITIONS = [0, 1, 2];
+const BUMP = 1_000_000_000;
+const CHECK_MS = 200;
+const CORRUPTION_CHECKS = [
+  "--feature-gates=InitialCorruptCheck=true,CompactHashCheck=true",
+  `--corrupt-check-time=${CHECK_MS}ms`,
+  `--compact-hash-check-time=${CHECK_MS}ms`,
+];
 
 /** Waits until all members report this version of cluster and storage. */
 async function settled(cluster: TestCluster, version: string): Promise<void> {
@@ -61,7 +71,7 @@ function processOf(cluster: TestCluster, at: number): ServerProcess {
 /** The state that the load does not change. */
 async function lastingState(cluster: TestCluster, at: number): Promise<object> {
   const { state } = await richState(processOf(cluster, at));
-  return { ...state, hash: undefined, whole: undefined };
+  return { ...state, hash: undefined, compactRevision: undefined, whole: undefined };
 }
 
 async function checkState(cluster: TestCluster, expected: object): Promise<void> {
@@ -112,12 +122,51 @@ async function replaceAll(
 async function killLeaders(cluster: TestCluster, load: ClusterLoad): Promise<void> {
   for (const at of [0, POSITIONS.length - 1]) {
     await cluster.lead(at);
+    await compact(cluster, at);
     await writeSome(cluster, load, PUTS_BETWEEN);
     await cluster.kill(at);
     await writeSome(cluster, load, PUTS_BETWEEN);
     await cluster.run(at);
     console.log(`killed a leader of ${cluster.member(at).command.name}, ${load.puts} puts`);
   }
+}
+
+async function compact(cluster: TestCluster, at: number): Promise<void> {
+  const revision = (await cluster.status(at)).header?.revision ?? 0;
+  await cluster.ask(at, (client) => client.unary(KVService.compact, { revision, physical: true }));
+}
+
+/** Starts a cluster whose data was restored twice with a bump, so that its hash depends on the rule for their rows. */
+async function startBumped(release: ServerCommand, parentDir: string): Promise<TestCluster> {
+  const snapshot = join(parentDir, "snapshot.db");
+  const run = (words: readonly string[]) =>
+    promisify(execFile)(process.execPath, [...release.words.slice(1, -1), ...words]);
+  const prepare: ClusterOptions["prepare"] = async (members, list) => {
+    for (const { name, dataDir, peerUrl } of members) {
+      const member = [`--name=${name}`, `--initial-advertise-peer-urls=${peerUrl}`];
+      const target = [`--data-dir=${dataDir}`, `--initial-cluster=${list}`, ...member];
+      const bump = [`--bump-revision=${BUMP}`, "--mark-compacted"];
+      await run(["util", "snapshot", "restore", snapshot, ...target, ...bump]);
+    }
+  };
+  for (const options of [{}, { prepare }]) {
+    const single = await TestCluster.start([release], parentDir, options);
+    try {
+      const pair = { key: Buffer.from("before-bump"), value: Buffer.from("1") };
+      await single.ask(0, (client) => client.unary(KVService.put, pair));
+      rmSync(snapshot, { force: true });
+      await run(["ctl", `--endpoints=${single.endpoints}`, "snapshot", "save", snapshot]);
+    } finally {
+      await single.dispose();
+    }
+  }
+  const commands = POSITIONS.map(() => release);
+  return TestCluster.start(commands, parentDir, { prepare, args: CORRUPTION_CHECKS });
+}
+
+async function checkAlarms(cluster: TestCluster): Promise<void> {
+  const { alarms } = await cluster.ask(0, (client) => client.unary(MaintenanceService.alarm, {}));
+  if (alarms.length > 0) throw new Error(`alarms were raised: ${inspect(alarms)}`);
 }
 
 function releaseCommand(directory: string): ServerCommand {
@@ -135,6 +184,7 @@ function releaseRound(previous: ServerCommand): typeof round {
   return async (cluster, load, state) => {
     for (const command of [current, previous]) {
       await replaceAll(cluster, load, command, () => killLeaders(cluster, load));
+      await checkAlarms(cluster);
       await checkState(cluster, state);
     }
   };
@@ -154,7 +204,10 @@ async function main(): Promise<void> {
   const runRound = values.from === undefined ? round : releaseRound(older);
   const parentDir = mkdtempSync(join(tmpdir(), "etcdx-upgrade-"));
   try {
-    const cluster = await TestCluster.start([older, older, older], parentDir);
+    const cluster =
+      values.from === undefined
+        ? await TestCluster.start([older, older, older], parentDir)
+        : await startBumped(older, parentDir);
     try {
       await fillRich(processOf(cluster, 0));
       const state = await lastingState(cluster, 0);

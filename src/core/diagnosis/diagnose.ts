@@ -16,7 +16,7 @@ import {
   unknown,
 } from "./finding.ts";
 import { migration } from "./migration.ts";
-import { mixedCluster, twoAlarms, twoBumps } from "./mixed-cluster.ts";
+import { mixedCluster, twoAlarms } from "./mixed-cluster.ts";
 import { blockedJoins, hungTransfers } from "./observer-incidents.ts";
 import { observers, observes, withoutObservers } from "./observers.ts";
 import { protection } from "./protection.ts";
@@ -54,7 +54,7 @@ const CHECKS: Readonly<Record<string, readonly Rule[]>> = {
   lag: [speed.lag],
   compaction: [storage.compaction],
   versions: [configuration.faultyReleases, configuration.versions],
-  compatibility: [mixedCluster, twoAlarms, twoBumps],
+  compatibility: [mixedCluster, twoAlarms],
   settings: [configuration.settings, configuration.memoryLimits],
   prefixes: [storage.prefixes],
   migration: [migration],

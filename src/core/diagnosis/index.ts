@@ -17,7 +17,6 @@ export {
 export { type DoctorFinding, spareVoters, titleOf, votersOf } from "./finding.ts";
 export {
   hasAmbiguousOrder,
-  hasLegacyHash,
   mixedClusterWarnings,
   ROLES_NAMED_MAX,
 } from "./mixed-cluster.ts";

@@ -62,27 +62,3 @@ test.each([
   );
   expect(checks.find(({ check }) => check === "compatibility")?.status).toBe(status);
 });
-
-test.each([
-  [[CURRENT], 2_000_000_005, ["info"]],
-  [[CURRENT], 1_000_000_005, []],
-  [[], 2_000_000_005, []],
-  [[CURRENT, CURRENT, CURRENT], 2_000_000_005, []],
-])("hashes with the etcd members %j at revision %i", (changes, revision, expected) => {
-  const { findings } = diagnose(factsWith(changes, { auth: OPEN, revision }));
-  const found = findings.filter(({ summary }) => summary.includes("different hashes"));
-  expect(found.map(({ severity }) => severity)).toEqual(expected);
-});
-
-test.each([
-  [undefined, 1],
-  ["0.9.0", 1],
-  ["0.10.0", 0],
-  ["1.0.0", 0],
-])("etcdx %s beside etcd after two bumps gives %i findings", (release, count) => {
-  const changes = [CURRENT, { metrics: { release } }, { metrics: { release } }];
-  const { findings } = diagnose(factsWith(changes, { auth: OPEN, revision: 2_000_000_005 }));
-  expect(findings.filter(({ summary }) => summary.includes("different hashes"))).toHaveLength(
-    count,
-  );
-});

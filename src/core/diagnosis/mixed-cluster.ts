@@ -4,8 +4,7 @@
 // (ADR 76). The preflight, `observe` and `doctor` all warn of them.
 
 import { equalBytes } from "../../base/bytes.ts";
-import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
-import type { AuthFacts, MetricFacts } from "./facts.ts";
+import type { AuthFacts } from "./facts.ts";
 import { isEtcd, namesOf, type Outcome, PASSED, type Rule, STATUS, skipped } from "./finding.ts";
 
 /** The patch releases with the last fixes to applying requests, without and with authentication. */
@@ -100,24 +99,5 @@ export const twoAlarms: Rule = ({ members, alarms = [] }) => {
     advice: "Stop the clients until all alarms are disarmed. Then compare the members' data:",
     command: "etcdx ctl endpoint hashkv --cluster",
     page: "migration.md#requests-that-older-releases-apply-differently",
-  };
-};
-
-/** Whether a member runs etcdx 0.9.0 or earlier, which hashes the rows of revision bumps unlike etcd (ADR 48). */
-export function hasLegacyHash(metrics?: Pick<MetricFacts, "isEtcdx" | "release">): boolean {
-  const [major = 0, minor = 0] = metrics?.release?.split(".").map(Number) ?? [];
-  return metrics?.isEtcdx === true && major === 0 && minor <= 9;
-}
-
-export const twoBumps: Rule = ({ members, revision }) => {
-  const legacy = members.filter(({ metrics }) => hasLegacyHash(metrics));
-  if (legacy.length === 0 || !members.some(isEtcd) || revision < 2 * REVISIONS_AHEAD) return [];
-  return {
-    severity: "info",
-    summary: "etcd and etcdx 0.9.0 or earlier may compute different hashes for equal keys",
-    evidence: `revision ${revision} suggests that the cluster was restored twice with a revision bump`,
-    advice: `Upgrade etcdx on ${namesOf(legacy)}. If the hashes differ until then, compare the keys before you replace a member, and turn off the corruption checks, which would raise CORRUPT. The hashes:`,
-    command: "etcdx ctl endpoint hashkv --cluster",
-    page: "corruption.md#hashes-after-a-revision-bump",
   };
 };

@@ -32,7 +32,7 @@
 
 export { bytesForDeletes, bytesForValues } from "./change-memory.ts";
 export type { StoredEvent } from "./event.ts";
-export { normalizedHash, type StoredHash } from "./hash.ts";
+export type { StoredHash } from "./hash.ts";
 export { hashAtRest, type RowsAtRest } from "./hash-at-rest.ts";
 export { Head, RevisionRef, readTrailer } from "./head.ts";
 export { type ImportTarget, KeyRowImporter } from "./import.ts";

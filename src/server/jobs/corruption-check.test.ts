@@ -2,12 +2,7 @@
 
 import { expect, test } from "vitest";
 import type { StoredHash } from "../../core/mvcc/index.ts";
-import {
-  differingMembers,
-  isContradicted,
-  type PeerHash,
-  WHOLE_CLUSTER,
-} from "./corruption-check.ts";
+import { differingMembers, type PeerHash, WHOLE_CLUSTER } from "./corruption-check.ts";
 
 const stored = (hash: number, compactRevision = 5): StoredHash => ({
   kind: "hash",
@@ -35,13 +30,4 @@ test("without a majority nobody can tell who is wrong", () => {
 
 test("members that compacted elsewhere, or tell nothing, are not compared", () => {
   expect(differingMembers(1n, stored(1), [peer(2n, stored(2, 6)), peer(3n)])).toEqual([]);
-});
-
-test("the hash that etcdx 0.9.0 computes for the same rows counts as equal", () => {
-  const own = { ...stored(1), legacyHash: 2 };
-  const [current, legacy, wrong] = [peer(2n, stored(1)), peer(3n, stored(2)), peer(4n, stored(3))];
-  expect(differingMembers(1n, own, [current, legacy])).toEqual([]);
-  expect(differingMembers(1n, own, [legacy, wrong])).toEqual([4n]);
-  expect(isContradicted(own, [current, legacy])).toBe(false);
-  expect(isContradicted(own, [legacy, wrong])).toBe(true);
 });

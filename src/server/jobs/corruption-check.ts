@@ -4,7 +4,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
 import { majorityOf } from "../../base/majority.ts";
-import { normalizedHash, type StoredHash } from "../../core/mvcc/index.ts";
+import type { StoredHash } from "../../core/mvcc/index.ts";
 
 const CALLER = "jobs/corruption-check.ts";
 /** Stands for all members if it is unknown which of them is wrong. */
@@ -122,9 +122,7 @@ function isComparable(own: StoredHash, other: StoredHash | undefined): other is 
 
 /** Whether any other member has different data at the same revision. */
 export function isContradicted(own: StoredHash, peers: readonly PeerHash[]): boolean {
-  return peers.some(
-    ({ hash }) => isComparable(own, hash) && normalizedHash(own, hash) !== own.hash,
-  );
+  return peers.some(({ hash }) => isComparable(own, hash) && hash.hash !== own.hash);
 }
 
 /** The members that differ from the majority of all members, including this one. */
@@ -134,7 +132,7 @@ export function differingMembers(
   peers: readonly PeerHash[],
 ): bigint[] {
   const members = [{ id: ownId, hash: own }, ...peers].flatMap(({ id, hash }) =>
-    isComparable(own, hash) ? [{ id, hash: normalizedHash(own, hash) }] : [],
+    isComparable(own, hash) ? [{ id, hash: hash.hash }] : [],
   );
   const groups = [...Map.groupBy(members, ({ hash }) => hash).values()];
   if (groups.length === 1) return [];

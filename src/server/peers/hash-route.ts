@@ -20,16 +20,13 @@ export function hashRoute(own: PeerIdentity, loop: ReplicaLoop, hashes: HashJobs
     if (body === undefined) return;
     const revision = revisionIn(body);
     if (revision === undefined) return respondError(response, 400, "error unmarshalling request");
-    // Only etcdx up to 0.9.0 sends no user agent.
-    const isLegacyPeer = request.headers["user-agent"] === undefined;
     await new Promise<void>((resolve) => {
       response.once("close", resolve);
       hashes.ofRevision(revision, {
         get isOver() {
           return response.destroyed;
         },
-        done: (own) => {
-          const hash = { ...own, hash: isLegacyPeer ? (own.legacyHash ?? own.hash) : own.hash };
+        done: (hash) => {
           respond(response, 200, "application/json", hashText(loop.store.currentRevision, hash));
         },
         // Go's own words, without the prefix that clients see.

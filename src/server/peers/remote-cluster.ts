@@ -212,7 +212,7 @@ export function fetchHash(
   const headers = {
     [CLUSTER_ID_HEADER]: hexId(clusterId),
     "Content-Type": "application/json",
-    // Without a user agent, an etcdx member returns its legacy hash.
+    // Without a user agent, etcdx 0.10.0 returns a hash that differs from etcd's after revision bumps.
     "User-Agent": "etcdx",
   };
   const question = { path: "/members/hashkv", headers, body: JSON.stringify({ revision }) };

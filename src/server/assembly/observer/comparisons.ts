@@ -4,7 +4,7 @@
 // has restarted or is still compacting, a request makes it read its whole store, which delays its writes.
 // For an earlier compaction it only returns an error.
 
-import { normalizedHash, type StoredHash } from "../../../core/mvcc/index.ts";
+import type { StoredHash } from "../../../core/mvcc/index.ts";
 import {
   compareHashes,
   comparisonDelayMs,
@@ -110,7 +110,7 @@ export class Comparisons {
       const endMs = clock.monotonicMs() + question.timeoutMs;
       const response = await fetchHash(client, peerUrls, question);
       if (response?.compactRevision === own.compactRevision)
-        hashes.push({ name, hash: normalizedHash(own, response) });
+        hashes.push({ name, hash: response.hash });
       else if (response?.compactRevision === own.hashRevision || clock.monotonicMs() >= endMs)
         this.#scans = scans + 1;
     }

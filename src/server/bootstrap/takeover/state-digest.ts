@@ -31,8 +31,7 @@ export function stateDigest(backend: Backend, store: MvccStore): string {
   for (;;) {
     const step = job.step(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
     if (!step.done) continue;
-    // etcd's compaction removes the row of an earlier bump, and that changes only the legacy hash.
-    return digest.update(JSON.stringify({ ...step.result, legacyHash: undefined })).digest("hex");
+    return digest.update(JSON.stringify(step.result)).digest("hex");
   }
 }
 
