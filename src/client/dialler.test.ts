@@ -9,8 +9,8 @@ import {
   LeaseService,
   WatchResponse,
 } from "../api/gen/etcdserverpb.ts";
+import { REDIRECT_ERROR } from "../api/redirect-error.ts";
 import { rpcErrors } from "../api/rpc-errors.ts";
-import { stallErrors } from "../api/stall-errors.ts";
 import { Client } from "./client.ts";
 import { PENDING_MAX } from "./dialler.ts";
 import { EndpointAddresses } from "./endpoint-addresses.ts";
@@ -22,7 +22,7 @@ import { WatchStream } from "./watch-stream.ts";
 const ERRORS = {
   leaderless: rpcErrors.noLeader,
   learner: rpcErrors.notSupportedForLearner,
-  stalled: stallErrors.write,
+  stalled: REDIRECT_ERROR,
 };
 
 interface Member {

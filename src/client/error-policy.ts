@@ -2,8 +2,8 @@
 //
 // Which failed calls and streams are repeated (ADR 32).
 
+import { REDIRECT_ERROR } from "../api/redirect-error.ts";
 import { GrpcCode, rpcErrors } from "../api/rpc-errors.ts";
-import { stallErrors } from "../api/stall-errors.ts";
 import { RpcError } from "./errors.ts";
 
 export const ATTEMPTS_MAX = 100;
@@ -16,8 +16,7 @@ export type MemberProblem = "leaderless" | "learner" | "stalled";
 const MEMBER_PROBLEMS: ReadonlyMap<string, MemberProblem> = new Map([
   [rpcErrors.noLeader.message, "leaderless"],
   [rpcErrors.notSupportedForLearner.message, "learner"],
-  [stallErrors.read.message, "stalled"],
-  [stallErrors.write.message, "stalled"],
+  [REDIRECT_ERROR.message, "stalled"],
 ]);
 
 export function memberProblemOf(error: unknown): MemberProblem | undefined {

@@ -50,7 +50,6 @@ function blankSettings(settings: Settings, blank: readonly string[]) {
 const CALLER = "config/evaluate.ts";
 export const WITHOUT_MEANING =
   "these options have no effect: they tune a part of etcd that etcdx does not have";
-const REMOVED_IGNORED = "all experimental variables and keys are ignored, because one is invalid";
 const REPEATED = "set more than once; only one of them takes effect";
 const BLANK =
   "these options are blank, so their protection is off; remove them if that is intended";
@@ -122,46 +121,9 @@ export function* evaluate(
   line: CommandLine,
   environment: Environment,
   readFile: ReadFile,
-  surroundings: Surroundings,
-): Generator<ConfigFinding, Evaluated> {
-  // The file may be a pipe, which can be read only once.
-  let contents: ReturnType<ReadFile> | undefined;
-  const readOnce: ReadFile = (path) => {
-    contents ??= readFile(path);
-    return contents;
-  };
-  const accepting = (removed: readonly FlagRow[]) =>
-    evaluateWith(removed, line, environment, readOnce, surroundings);
-  const removed = removedFlagsOf(surroundings.programName);
-  if (removed.length === 0) return yield* accepting(removed);
-  let chosen = completed(accepting(removed));
-  // Version 0.1.0 ignored removed variables and keys, so they must not prevent a start.
-  const error = chosen.errors.join("; ");
-  const without = error === "" ? undefined : completed(accepting([]));
-  if (without?.errors.length === 0) {
-    chosen = without;
-    chosen.findings.push(...told([note("warn", `${REMOVED_IGNORED}: ${error}`)]));
-  }
-  yield* chosen.findings;
-  return chosen.evaluated;
-}
-
-function completed(evaluation: Generator<ConfigFinding, Evaluated>) {
-  const findings: ConfigFinding[] = [];
-  let step = evaluation.next();
-  for (; step.done !== true; step = evaluation.next()) findings.push(step.value);
-  const errors = findings.flatMap((finding) => (finding.kind === "problem" ? finding.error : []));
-  return { findings, errors, evaluated: step.value };
-}
-
-/** @param removed options of earlier versions that are accepted as variables and keys */
-function* evaluateWith(
-  removed: readonly FlagRow[],
-  line: CommandLine,
-  environment: Environment,
-  readFile: ReadFile,
   { programName, detectHost, isForPerson }: Surroundings,
 ): Generator<ConfigFinding, Evaluated> {
+  const removed = removedFlagsOf(programName);
   const file =
     new Settings(line.values).text("config-file") || (environment["ETCD_CONFIG_FILE"] ?? "");
   const given = withSuccessors(

@@ -227,7 +227,7 @@ function readNumbers(settings: Settings) {
     bootstrapDefragBytes: number("bootstrap-defrag-threshold-megabytes") * MIB,
     maxLearners: number("max-learners"),
     quotaBackendBytes: number("quota-backend-bytes"),
-    watchesSpace: settings.bool(settings.isSet("space-monitor") ? "space-monitor" : "watch-space"),
+    watchesSpace: settings.bool("space-monitor"),
     backups: readBackups(settings),
     storePace: {
       commitMs: settings.durationMs("backend-batch-interval"),

@@ -67,14 +67,6 @@ export const memberFlags: readonly FlagRow[] = [
     { isOwn: true, etcdDefault: "false" },
   ),
   row(
-    "watch-space",
-    "bool",
-    "true",
-    "member",
-    "Earlier name of space-monitor; applies unless that is set.",
-    { isOwn: true, etcdDefault: "false" },
-  ),
-  row(
     "backup-dir",
     "string",
     "",

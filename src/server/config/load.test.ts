@@ -42,7 +42,7 @@ test("every option of the reference is in the table once, with its variable", ()
   const names = new Set(flagTable.map((row) => row.name));
   expect(names.size).toBe(flagTable.length);
   // Ours.
-  const own = ["check-config", "client-threads", "add-as-learner", "rejoin", "watch-space"];
+  const own = ["check-config", "client-threads", "add-as-learner", "rejoin"];
   const backups = ["backup-dir", "backup-interval", "backup-keep", "backup-command", "backup-to"];
   const archive = ["archive", "archive-interval", "backup-recipients"];
   const limits = [

@@ -64,15 +64,13 @@ test("max-cluster-version may be unquoted in a file, and must be a known version
   expect(check(["--max-cluster-version=3.4"]).problems.join()).toContain("must be one of 3.5");
 });
 
-test("an invalid variable or key, which 0.1.0 ignored, does not prevent a start", () => {
-  for (const { config, problems, warnings } of [
+test("an invalid variable or key prevents a start, as an invalid flag does", () => {
+  for (const { problems } of [
+    check(["--experimental-enable-lease-checkpoint-persist"]),
     check([], { ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME: "240" }),
     check([], { ETCD_EXPERIMENTAL_ENABLE_LEASE_CHECKPOINT_PERSIST: "true" }),
     check([], {}, "experimental-watch-progress-notify-interval: soon"),
   ]) {
-    expect(problems).toEqual([]);
-    expect(config).toEqual(check([]).config);
-    expect(warnings.join()).toContain("are ignored, because one is invalid");
+    expect(problems).toHaveLength(1);
   }
-  expect(check(["--experimental-enable-lease-checkpoint-persist"]).problems).toHaveLength(1);
 });

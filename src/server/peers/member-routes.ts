@@ -38,7 +38,7 @@ export interface LastBackup {
   readonly isFailing: boolean;
 }
 
-/** Earlier releases cannot parse a failing member's response, and so take over from it. */
+/** Tells the other members when this one last saved a backup, and whether its backups fail. */
 export function backupRoute(lastBackup: () => LastBackup | undefined): Http1Endpoint {
   return (request, response) => {
     if (!allowOnly("GET", request, response)) return;

@@ -13,8 +13,8 @@ import {
 } from "../../../src/api/gen/etcdserverpb.ts";
 import { ElectionService } from "../../../src/api/gen/v3electionpb.ts";
 import { LockService } from "../../../src/api/gen/v3lockpb.ts";
+import { REDIRECT_ERROR } from "../../../src/api/redirect-error.ts";
 import { rpcErrors } from "../../../src/api/rpc-errors.ts";
-import { stallErrors } from "../../../src/api/stall-errors.ts";
 import { Client, WatchStream } from "../../../src/client/index.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
@@ -264,9 +264,7 @@ test("--redirect-clients: only a Go client is rejected, without effect, and oper
   await stall();
   const other = put(stalled.client, "other");
   await expect(go.unary(KVService.range, { key }, options)).rejects.toThrow(why);
-  await expect(go.unary(KVService.put, { key }, options)).rejects.toThrow(
-    stallErrors.write.message,
-  );
+  await expect(go.unary(KVService.put, { key }, options)).rejects.toThrow(REDIRECT_ERROR.message);
   const later = watch();
   await later.next();
   expect((await go.unary(KVService.range, { key, serializable: true }, options)).count).toBe(0);

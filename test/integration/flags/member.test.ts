@@ -166,26 +166,23 @@ test("--quota-backend-bytes is what the status tells", async () => {
   expect((await client.unary(MaintenanceService.status, {})).dbSizeQuota).toBe(123_456_789);
 });
 
-test.for(["--space-monitor", "--watch-space"])(
-  "%s disarms NOSPACE when space is free",
-  async (flag) => {
-    const flags = ["--quota-backend-bytes=1000000"];
-    const [watching, other] = [
-      await startMember(...flags),
-      await startMember(...flags, `${flag}=false`),
-    ];
-    const put = ({ client }: StartedMember, bytes: number): Promise<unknown> =>
-      client.unary(KVService.put, { key: Buffer.from("a"), value: new Uint8Array(bytes) });
-    for (const member of [watching, other]) {
-      await put(member, 600_000);
-      await expect(put(member, 600_000)).rejects.toThrow("database space exceeded");
-      await member.client.unary(KVService.deleteRange, { key: Buffer.from("a") });
-      await member.client.unary(KVService.compact, { revision: 3, physical: true });
-    }
-    await vi.waitFor(() => put(watching, 1), { interval: 200, timeout: 30_000 });
-    await expect(put(other, 1)).rejects.toThrow("database space exceeded");
-  },
-);
+test("--space-monitor disarms NOSPACE when space is free", async () => {
+  const flags = ["--quota-backend-bytes=1000000"];
+  const [watching, other] = [
+    await startMember(...flags),
+    await startMember(...flags, `--space-monitor=false`),
+  ];
+  const put = ({ client }: StartedMember, bytes: number): Promise<unknown> =>
+    client.unary(KVService.put, { key: Buffer.from("a"), value: new Uint8Array(bytes) });
+  for (const member of [watching, other]) {
+    await put(member, 600_000);
+    await expect(put(member, 600_000)).rejects.toThrow("database space exceeded");
+    await member.client.unary(KVService.deleteRange, { key: Buffer.from("a") });
+    await member.client.unary(KVService.compact, { revision: 3, physical: true });
+  }
+  await vi.waitFor(() => put(watching, 1), { interval: 200, timeout: 30_000 });
+  await expect(put(other, 1)).rejects.toThrow("database space exceeded");
+});
 
 /** Adds `root` with the password `secret`, and enables authentication. */
 async function turnAuthOn(client: GrpcClient): Promise<void> {

@@ -25,7 +25,6 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "max-wals": ["test/integration/e2e/retention.test.ts", "what is beyond the limits"],
   "quota-backend-bytes": [`${ownFlags}/member.test.ts`, "--quota-backend-bytes"],
   "space-monitor": [`${ownFlags}/member.test.ts`, "--space-monitor"],
-  "watch-space": [`${ownFlags}/member.test.ts`, "--watch-space"],
   "backup-dir": [`${ownFlags}/backups.test.ts`, "--backup-dir"],
   "backup-interval": [`${ownFlags}/backups.test.ts`, "--backup-dir"],
   "backup-keep": [`${ownFlags}/backups.test.ts`, "--backup-dir"],

@@ -11,7 +11,6 @@ test.each([
     decodeBytes(Buffer.from("josé", "latin1")),
     ["added a user or role whose name is not UTF-8"],
   ],
-  ["of 1,979 bytes", "n".repeat(1979), [expect.stringContaining("too long for etcdx 0.8.0")]],
 ])("the warnings for a new role with a name %s", (_, name, expected) => {
   const warnings: string[] = [];
   const changed = authLog({

@@ -5,12 +5,7 @@
 
 import { Permission_Type } from "../../../api/gen/authpb.ts";
 import type { LogFields, Logger } from "../../../base/contracts/logger.ts";
-import {
-  type AuthChange,
-  type AuthChanged,
-  type AuthChangeFacts,
-  addsLongName,
-} from "../../../core/apply/index.ts";
+import type { AuthChange, AuthChanged, AuthChangeFacts } from "../../../core/apply/index.ts";
 
 const CALLER = "assembly/logs/auth-log.ts";
 
@@ -21,15 +16,9 @@ export function authLog(logger: Logger): AuthChanged {
     const isAdded = change.kind === "authUserAdd" || change.kind === "authRoleAdd";
     if (isAdded && !change.message.name.isWellFormed()) {
       logger.log("warn", CALLER, "added a user or role whose name is not UTF-8", {
-        fix: "delete it through etcd 3.5 or 3.6: etcd 3.7 and etcdx 0.8.0 cannot use such a name, and can exit",
+        fix: "delete it through etcd 3.5 or 3.6: etcd 3.7 cannot use such a name, and can exit",
       });
     }
-    if (!addsLongName(change)) return;
-    logger.log("warn", CALLER, "added a user or role whose name is too long for etcdx 0.8.0", {
-      fix:
-        "if a member ran etcdx 0.8.0 or earlier at this entry, the members' data can differ: save a snapshot " +
-        "of each member, run endpoint hashkv --cluster, and keep the members that have your clients' writes",
-    });
   };
 }
 

@@ -11,8 +11,8 @@ import {
   TxnRequest,
   WatchService,
 } from "../../../api/gen/etcdserverpb.ts";
+import { REDIRECT_ERROR } from "../../../api/redirect-error.ts";
 import { rpcErrors } from "../../../api/rpc-errors.ts";
-import { stallErrors } from "../../../api/stall-errors.ts";
 import { silentLogger } from "../../../base/contracts/logger.ts";
 import { HELD_MAX } from "../../../core/redirect/index.ts";
 import type { ServingState } from "../../../core/replica/index.ts";
@@ -31,7 +31,7 @@ const GO = { "user-agent": "grpc-go/1.83.2", "client-api-version": "3.7" };
 const { put, range, txn, rangeStream } = KVService;
 const UNARY = [put, range, txn, MaintenanceService.status, ClusterService.memberRemove];
 const STREAMS = [WatchService.watch, LeaseService.leaseKeepAlive, rangeStream];
-const REJECTED = stallErrors.write.message;
+const REJECTED = REDIRECT_ERROR.message;
 const EXPLAINED = expect.stringContaining("this member redirects its clients");
 
 const originOf = (headers: Record<string, string>) => ({
