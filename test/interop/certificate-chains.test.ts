@@ -127,14 +127,10 @@ test("a field that a CA has signed with a wrong byte passes only if Go accepts i
   expect(Math.min(accepted, malformed)).toBeGreaterThan(CHAINS / 20);
 });
 
-/**
- * Whether a verdict after a handshake is Go's, or that of OpenSSL, which earlier releases followed.
- * They also accepted two forms of a certificate whose issuer OpenSSL had missed.
- */
+/** Whether a verdict after a handshake is Go's, or an acceptance by OpenSSL. */
 function isExplained(chain: Chain, isOurs: boolean, isGos: boolean, isOpenSsls: boolean): boolean {
   if (!isOurs) return !isOpenSsls && (!isGos || isListed(chain));
-  const earlier = ["leaf is a renewed root", "issuer in another encoding"];
-  return isGos || isOpenSsls || earlier.some((trait) => chain.traits.includes(trait));
+  return isGos || isOpenSsls;
 }
 
 test("a port accepts the clients that Go or OpenSSL accepts, unless they are revoked", async () => {

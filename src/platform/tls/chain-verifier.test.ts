@@ -106,12 +106,10 @@ test("a remembered verdict ends with the validity of the CA", async () => {
   expect(verifier.problem([certificate], later)).toContain("which has expired");
 });
 
-test("the renewal of a trusted self-signed certificate stays accepted, as in 0.2.0", async () => {
+test("the renewal of a trusted self-signed certificate is rejected, as in Go", async () => {
   const old = await make({ extensions: [isCa] });
   const { certificate } = await make({ extensions: [isCa], keys: old.keys });
   expect(verifierOf(old).problem([certificate])).toContain("has the name and key of its CA");
-  const handshake = { code: "DEPTH_ZERO_SELF_SIGNED_CERT" };
-  expect(verifierOf(old).problem([certificate], handshake)).toBeUndefined();
 });
 
 test("the length of a chain and its signature checks are limited", async () => {

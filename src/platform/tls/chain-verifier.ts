@@ -4,7 +4,6 @@
 
 import type { X509Certificate } from "node:crypto";
 import { errorText } from "../../base/error-text.ts";
-import { fieldsOf } from "./certificate-fields.ts";
 import {
   datesProblem,
   formProblem,
@@ -25,16 +24,7 @@ const CERTIFICATE_BYTES_MAX = 64 * 1024;
 const SIGNATURE_CHECKS_MAX = 100;
 const ACCEPTED_MAX = 10_000;
 
-/** OpenSSL's errors when it has tried the wrong issuer, or none. */
-const ISSUER_MISSED: ReadonlySet<unknown> = new Set([
-  "CERT_SIGNATURE_FAILURE",
-  "DEPTH_ZERO_SELF_SIGNED_CERT",
-  "UNABLE_TO_VERIFY_LEAF_SIGNATURE",
-]);
-
 export interface Handshake {
-  /** The code with which OpenSSL has rejected the chain. */
-  readonly code?: unknown;
   /** A resumed session has only the first certificate of its chain. */
   readonly isResumed?: boolean;
   readonly nowMs?: number;
@@ -71,7 +61,7 @@ export class ChainVerifier {
 
   /** Undefined if the chain is accepted, else a phrase that continues "the certificate …". */
   problem(presented: Path, handshake: Handshake = {}): string | undefined {
-    const { code, isResumed = false, nowMs = Date.now() } = handshake;
+    const { isResumed = false, nowMs = Date.now() } = handshake;
     const [leaf] = presented;
     if (leaf === undefined) return "is missing";
     if (presented.length > CERTIFICATES_MAX) {
@@ -88,7 +78,7 @@ export class ChainVerifier {
     if (isCurrent && (isResumed || known.others === others))
       return this.#remember(leaf.fingerprint256, known);
     try {
-      const found = datesProblem(leaf, nowMs) ?? this.#findPath(leaf, rest, code, nowMs);
+      const found = datesProblem(leaf, nowMs) ?? this.#findPath(leaf, rest, nowMs);
       if (typeof found === "string") return found;
       const fromMs = Math.max(...found.map(({ validFrom }) => Date.parse(validFrom)));
       const toMs = Math.min(...found.map(({ validTo }) => Date.parse(validTo)));
@@ -123,7 +113,7 @@ export class ChainVerifier {
   }
 
   /** A valid path, or the problem of the first one that was tried. */
-  #findPath(leaf: X509Certificate, others: Path, code: unknown, nowMs: number): Path | string {
+  #findPath(leaf: X509Certificate, others: Path, nowMs: number): Path | string {
     this.#trusted ??= this.#readTrusted();
     const isTrusted = this.#trusted.some(({ raw }) => raw.equals(leaf.raw));
     const obstacles: string[] = [];
@@ -131,9 +121,7 @@ export class ChainVerifier {
     let first: string | undefined;
     for (const path of paths) {
       const problem = orMalformed(
-        () =>
-          pathProblem(path, this.#side, nowMs) ??
-          (wasAcceptedBefore(path, code) ? undefined : formProblem(path, others)),
+        () => pathProblem(path, this.#side, nowMs) ?? formProblem(path, others),
       );
       if (problem === undefined) return path;
       first ??= problem;
@@ -149,13 +137,6 @@ function orMalformed(check: () => string | undefined): string | undefined {
   } catch (error) {
     return `or one of its CAs is malformed: ${errorText(error)}`;
   }
-}
-
-/** Version 0.2.0 accepted these paths in any form, such as a self-signed certificate's renewal. */
-function wasAcceptedBefore(path: Path, code: unknown): boolean {
-  const [leaf, ca, more] = path;
-  if (!ISSUER_MISSED.has(code) || !leaf || !ca || more) return false;
-  return ca.ca && leaf.checkIssued(ca) && path.every((each) => !fieldsOf(each).constraints);
 }
 
 function namesAsIssuer(child: X509Certificate, issuer: X509Certificate): boolean {

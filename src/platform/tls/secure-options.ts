@@ -7,7 +7,7 @@ import { authoritiesIn, clientAuthorities } from "./system-authorities.ts";
 const [OPENSSL_MAJOR = 0, OPENSSL_MINOR = 0] = process.versions.openssl.split(".").map(Number);
 
 /**
- * Go's groups, of which Node's default lacks SecP256r1MLKEM768, and three that 0.5.0 accepts too. `*` sends
+ * Go's groups, of which Node's default lacks SecP256r1MLKEM768. `*` sends
  * a key share, `?` skips a group that the build lacks, and `/` begins less preferred ones. Before 3.5 OpenSSL
  * has neither hybrid groups nor this syntax.
  */
@@ -16,7 +16,7 @@ export const KEY_EXCHANGE_GROUPS: { readonly ecdhCurve?: string } =
     ? {
         ecdhCurve:
           "?*X25519MLKEM768:?SecP256r1MLKEM768:?SecP384r1MLKEM1024/?*X25519:?secp256r1/" +
-          "?X448:?secp384r1:?secp521r1/?ffdhe2048:?ffdhe3072",
+          "?secp384r1:?secp521r1",
       }
     : {};
 

@@ -52,9 +52,7 @@ export function verifyServerWith(
     if (isAccepted && !hasInexactName(peer.subjectaltname)) return;
     const code = isAccepted ? "EXCLUDED_VIOLATION" : errorCode(error);
     const chain = presentedWith(socket.getPeerX509Certificate());
-    const problem = isAccepted
-      ? verifier.problemDespiteOpenSsl(chain)
-      : verifier.problem(chain, { code });
+    const problem = isAccepted ? verifier.problemDespiteOpenSsl(chain) : verifier.problem(chain);
     if (isAccepted && problem === undefined) return;
     const verdict = problem === undefined ? nameProblem?.(peer) : rejection(problem, code);
     handle.verifyError = () => verdict ?? null;

@@ -58,7 +58,7 @@ export async function refusalOfCaller(
   }
   const chain = presentedWith(certificate);
   if (demandsCertificate(rules)) {
-    const handshake = { code: socket.authorizationError, isResumed: socket.isSessionReused() };
+    const handshake = { isResumed: socket.isSessionReused() };
     const problem = socket.authorized
       ? verifiers.client.problemDespiteOpenSsl(chain, handshake)
       : verifiers.client.problem(chain, handshake);
