@@ -68,20 +68,20 @@ test("a waiting voter with a rejected token stops once the other pods are gone t
   expect(await runHook(world)).toEqual(["shutdown", 60]);
 });
 
-test.each([
-  ["of this release waits for", "wait", ["replaceable", 10]],
-  ["of 0.4.0 goes before", "done", ["shutdown", 60]],
-] as const)("a higher terminating pod %s this one", async (_, kind, expected) => {
-  const others = await serveStatus(new URL("http://127.0.0.1:0"), () => ({ kind, text: "" }));
+test("a higher terminating pod waits for this one", async () => {
+  const others = await serveStatus(new URL("http://127.0.0.1:0"), () => ({
+    kind: "wait",
+    text: "",
+  }));
   onTestFinished(() => void others.close());
   const world = (at: number): World => ({
     ready: [true, true, true],
     fate: at < 50 ? "unknown" : "deleted",
   });
-  expect(await runHook(world, (others.address() as AddressInfo).port)).toEqual(expected);
+  expect(await runHook(world, (others.address() as AddressInfo).port)).toEqual(["replaceable", 10]);
 });
 
-test("a waiting hook responds with 503, unlike that of 0.4.0", async () => {
+test("a waiting hook responds with 503, which the pods of every release read", async () => {
   const port = await freePort();
   let status: Promise<number> | undefined;
   await runHook(() => {

@@ -41,7 +41,7 @@ export async function awaitStop(
   options: PreStopOptions,
   time: PreStopTime = { nowMs: () => performance.now(), pause: delay },
 ): Promise<string> {
-  // Pods of 0.3.0 and 0.4.0 respond with 200 here, and this one with 503, which tells them apart.
+  // The other pods take the status 503, which a waiting status has, for a terminating pod.
   const terminating = { kind: "wait", text: "terminating" } as const;
   // A restarted kubelet runs the hook again, while the first may still have the port.
   // If the hook failed for that, the server would stop.

@@ -10,13 +10,12 @@ const PROBE_MS_MAX = 3000;
 export interface MemberMetrics {
   /** With learners. */
   readonly members: number;
-  /** Includes learners if the member is older than 0.4.0. */
   readonly voters: number;
   readonly hasLeader: boolean;
   readonly isLeader: boolean;
   readonly isLearner: boolean;
-  /** Peers with streams in both directions. Undefined for 0.2.0. */
-  readonly connectedPeers: number | undefined;
+  /** Peers with streams in both directions. */
+  readonly connectedPeers: number;
 }
 
 const get = (url: string, path: string) =>

@@ -12,8 +12,7 @@ const FOUND = "earlier";
 
 export interface ScalerOptions extends PodClusterOptions {
   readonly release: Release;
-  /** Undefined if the role may not read pods, as in the chart of 0.2.0. */
-  readonly pods: Pods | undefined;
+  readonly pods: Pods;
   readonly log: (text: string) => void;
 }
 
@@ -79,7 +78,7 @@ export class Scaler {
   }
 
   async #scale(scale: Scale, wanted: number): Promise<Status> {
-    const pods = (await this.#options.pods?.list(wanted)) ?? [];
+    const pods = await this.#options.pods.list(wanted);
     const isTaken = pods.map((pod) => (pod?.owner ?? scale.uid) !== scale.uid);
     const count = nextPodCount(scale.pods, wanted, isTaken);
     if (count === scale.pods) {
@@ -103,9 +102,8 @@ export class Scaler {
     // The only step now is to remove a failed member, for which a terminating pod may be waiting.
     if (members.some(({ isReady }) => !isReady)) return { members };
     // A terminating pod is still ready for a while, but the quorum cannot count on it.
-    const pods = await this.#options.pods?.list(Math.min(count, this.#options.peerUrls.length));
-    const stays = ({ ordinal = 0 }: PodMember) =>
-      pods === undefined || pods[ordinal]?.isTerminating === false;
+    const pods = await this.#options.pods.list(Math.min(count, this.#options.peerUrls.length));
+    const stays = ({ ordinal = 0 }: PodMember) => pods[ordinal]?.isTerminating === false;
     return { members: members.map((each) => ({ ...each, isReady: each.isReady && stays(each) })) };
   }
 }

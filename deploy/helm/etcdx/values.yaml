@@ -20,7 +20,7 @@ useGlobalValues: false
 updateStrategy: RollingUpdate
 
 # For how long a terminating pod may wait until the other members are a quorum. Its server is killed after
-# this time, even if that costs the quorum. Nothing else ends a pod that hangs. 0 means 600.
+# this time, even if that costs the quorum. Nothing else ends a pod that hangs.
 terminationGracePeriodSeconds: 600
 
 image:

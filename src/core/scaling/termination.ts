@@ -19,7 +19,6 @@ export interface TerminationView {
   readonly own: number;
   readonly voters: number;
   readonly ready: readonly number[];
-  /** Without pods of 0.3.0 and 0.4.0. They stop in the opposite order, so no pod can count on them. */
   readonly terminating: readonly number[];
   readonly notTerminating: readonly number[];
   /** Whether its server is known to be part of no quorum: not started, a learner, or without a leader. */

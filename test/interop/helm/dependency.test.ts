@@ -152,28 +152,9 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("as a dependency, the ch
     ["ghcr.io/a/x", { registry: "cache", repository: "ghcr.io/b/x" }, "cache/ghcr.io/b/x"],
     ["ghcr.io/a/x", { registry: "cache/ghcr.io" }, "cache/ghcr.io/a/x"],
     ["ghcr.io/a/x", { registry: "own", repository: "ghcr.io/a/x" }, "own/ghcr.io/a/x"],
-    // Helm 3.9 has stored these marks in releases of 0.7.0.
-    ["ghcr.io/a/x", { registry: "own", repository: "ghcr.io/a/x", isDefault: true }, "own/a/x"],
-    ["ghcr.io/a/x", { registry: "own", repository: "b.io/x", isDefault: true }, "own/b.io/x"],
   ])("packaged for %s, with the image %j runs %s", async (published, image, expected) => {
     const of = await render({ image: { ...image, tag: "1" } }, packagedChart(published));
     expect(imagesIn(of())).toEqual(Array(3).fill(`${expected}:1`));
-  });
-
-  test("without a parent, leaves its values unchanged, since older Helm would store them", async () => {
-    const chart = tempDir();
-    cpSync(CHART, chart, { recursive: true });
-    // Helm renders the files of a folder in descending order.
-    for (const name of ["a", "z"])
-      writeFileSync(
-        join(chart, `templates/${name}.yaml`),
-        "kind: Own\nvalues: {{ toJson .Values }}",
-      );
-    const [after, before] = (await render({ ...PRODUCTION, image: { repository: "" } }, chart))(
-      "Own",
-    );
-    expect(after.values.image.repository).toBe("");
-    expect(after).toEqual(before);
   });
 
   test("packaged, gives import-values the repository of the parent's own values", async () => {
@@ -190,18 +171,6 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("as a dependency, the ch
     writeFileSync(
       join(parent, "templates/own.yaml"),
       "kind: Own\nimage: {{ .Values.own.repository }}",
-    );
-    expect(imagesIn((await render({}, parent))("Own"))).toEqual(["ghcr.io/a/x"]);
-  });
-
-  test("packaged, gives its default repository to a parent that reads the value", async () => {
-    const parent = tempDir();
-    writeFileSync(join(parent, "Chart.yaml"), "apiVersion: v2\nname: p\nversion: 1.0.0\n");
-    cpSync(packagedChart("ghcr.io/a/x"), join(parent, "charts/etcdx.tgz"));
-    mkdirSync(join(parent, "templates"));
-    writeFileSync(
-      join(parent, "templates/own.yaml"),
-      "kind: Own\nimage: {{ .Values.etcdx.image.repository }}",
     );
     expect(imagesIn((await render({}, parent))("Own"))).toEqual(["ghcr.io/a/x"]);
   });

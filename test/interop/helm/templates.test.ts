@@ -75,7 +75,6 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     [{}, 600],
     [{ sidecars: [{ name: "logs" }] }, 600],
     [{ terminationGracePeriodSeconds: null }, 600],
-    [{ terminationGracePeriodSeconds: 0 }, 600],
     [{ terminationGracePeriodSeconds: 45 }, 45],
     [{ terminationGracePeriodSeconds: 31_536_000 }, 31_536_000],
   ])("with %j, give a pod %i s to stop, and a failed probe 30 s", async (values, seconds) => {
@@ -87,7 +86,7 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     expect(periods).toEqual([seconds, 30, 30]);
   });
 
-  test("grant only what the controller of 0.3.0 had, which its installer may grant", async () => {
+  test("grant only what the controller of 0.10.0 has, which its installer may grant", async () => {
     const granted = (await render({}))("Role").flatMap(({ rules }) =>
       rules.map(({ resources, verbs }: Manifest) => `${resources}: ${verbs}`),
     );
@@ -121,11 +120,6 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     const [labels, annotations] = [{ "sidecar.istio.io/inject": "false" }, { a: "b" }];
     const of = await render({ controller: { podLabels: labels, podAnnotations: annotations } });
     expect(of("Deployment")[0].spec.template.metadata).toMatchObject({ labels, annotations });
-  });
-
-  test("leave the restarts of a pinned 0.2.0 to Kubernetes", async () => {
-    const of = await render({ image: { tag: "0.2.0" }, updateStrategy: "OnDelete" });
-    expect(of("StatefulSet")[0].spec).not.toHaveProperty("updateStrategy");
   });
 
   test.each([

@@ -1,4 +1,4 @@
-{{/* helm upgrade --reuse-values ignores new defaults, so a value that 0.2.0 lacks may be missing. */}}
+{{/* helm upgrade --reuse-values ignores new defaults, so an installed release may lack any value that its first chart did not have. */}}
 
 {{/* Takes the root and a word that the name must contain. */}}
 {{- define "etcdx.releaseNameWith" -}}
@@ -71,20 +71,19 @@ metadata:
   {{- end }}
 {{- end }}
 
-{{/* The global values that apply, as JSON. Earlier releases ignored them, so an upgrade must too. */}}
+{{/* The global values that apply, as JSON. They need consent, since a parent's storage class would change an immutable claim template. */}}
 {{- define "etcdx.global" -}}
 {{ and .Values.useGlobalValues .Values.global | default dict | toJson }}
 {{- end }}
 
 {{/*
 A registry replaces the host of the default image. A user's repository keeps its host, as pull-through caches need.
-Older Helm may have stored the default with the mark isDefault, which then outlasts a change of the repository.
 */}}
 {{- define "etcdx.image" -}}
 {{- $image := .Values.image }}
 {{- $repository := $image.repository | default .Chart.Annotations.image }}
 {{- with (include "etcdx.global" . | fromJson).imageRegistry | default $image.registry }}
-{{- if or (not $image.repository) (and $image.isDefault (eq $repository $.Chart.Annotations.image)) }}
+{{- if not $image.repository }}
 {{- $repository = regexReplaceAll "^([^/]*[.:][^/]*|localhost)/" $repository "" }}
 {{- end }}
 {{- trimSuffix "/" . }}/
@@ -167,12 +166,6 @@ priorityClassName: {{ quote . }}
 - name: server-tls
   secret: { secretName: {{ .Values.tls.serverSecret | default (printf "%s-server-tls" (include "etcdx.name" .)) | quote }} }
 {{- end }}
-{{- end }}
-
-{{/* The controller of 0.2.0 cannot restart pods, and values that pin it may contain OnDelete. */}}
-{{- define "etcdx.updateStrategy" -}}
-{{- $isPinned := eq (toString .Values.image.tag | trimPrefix "v") "0.2.0" }}
-{{- if and (eq (toString .Values.updateStrategy) "OnDelete") (not $isPinned) }}OnDelete{{ else }}RollingUpdate{{ end }}
 {{- end }}
 
 {{- define "etcdx.templateHash" -}}

@@ -15,7 +15,6 @@ metadata:
 spec:
   {{- include "etcdx.pod" . | nindent 2 }}
   serviceAccountName: {{ toYaml $name }}
-  {{- /* Values for 0.4.0 may have 0, which meant the default. */}}
   terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default 600 | int64 }}
   topologySpreadConstraints: {{ toJson .Values.topologySpreadConstraints }}
   {{- if .Values.affinity }}

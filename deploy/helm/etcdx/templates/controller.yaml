@@ -29,18 +29,11 @@ spec:
         - name: controller
           {{- include "etcdx.container" . | nindent 10 }}
           command:
-            # The image of 0.2.0 rejects this flag. With OnDelete it has to fail, since no pod would restart.
-            - sh
-            - -ec
-            - |
-              usage=$("$@" --help)
-              case $0$usage in OnDelete* | *--restart-pods*) set -- "$@" --restart-pods; esac
-              exec "$@"
-            - {{ include "etcdx.updateStrategy" . }}
             - etcdx
             - util
             - statefulset
             - control
+            - --restart-pods
             {{- include "etcdx.statefulSetFlags" . | nindent 12 }}
             - --client-urls={{ include "etcdx.perPod" (list . (printf "%s://POD.DOMAIN:2379" $scheme)) }}
             {{- include "etcdx.probeFlags" . | nindent 12 }}

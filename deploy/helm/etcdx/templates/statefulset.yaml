@@ -9,8 +9,8 @@ spec:
   # No pod is ready before a quorum runs.
   podManagementPolicy: Parallel
   {{- /* RollingUpdate is not named, so that a strategy set with kubectl stays. The controller follows either. */}}
-  {{- if eq (include "etcdx.updateStrategy" .) "OnDelete" }}
-  # The controller restarts the pods. The null removes the default that an older release has.
+  {{- if eq (toString .Values.updateStrategy) "OnDelete" }}
+  # The controller restarts the pods. The null removes the default that RollingUpdate has left.
   updateStrategy: { type: OnDelete, rollingUpdate: null }
   {{- end }}
   selector:

@@ -202,7 +202,7 @@ async function control(call: Call): Promise<number> {
   const peerUrls = urls(call, "peer-urls");
   const { work, api, name, log } = await inPod(call);
   const release = new work.Release(api, name, peerUrls.length);
-  const pods = call.values.bool("restart-pods") ? new work.Pods(api, name) : undefined;
+  const pods = new work.Pods(api, name);
   const metricsUrls = urls(call, "metrics-urls", peerUrls.length);
   const scaler = new work.Scaler({
     release,
@@ -214,7 +214,9 @@ async function control(call: Call): Promise<number> {
     passwordFile: call.values.text("root-password-file"),
     log,
   });
-  const rollout = pods && new work.Rollout(pods, metricsUrls);
+  const rollout = call.values.bool("restart-pods")
+    ? new work.Rollout(pods, metricsUrls)
+    : undefined;
   const step = () => (rollout ? work.scaleAndRestart(release, scaler, rollout) : scaler.step());
   return work.runController({ step, statusUrl: statusUrl(call), log }).catch(fail);
 }
