@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { PORT_MAX, splitHostPort } from "../base/host-port.ts";
 import { addressOfUrl } from "../base/url-address.ts";
 
 /** Certificates and checks of a TLS connection; PEM bytes. */
@@ -66,18 +67,15 @@ function hostOf(authority: string): string {
   return authority.replace(/:[^:\]]*$/, "").replace(/^\[(.*)\]$/, "$1");
 }
 
-const PORT_MAX = 65_535;
-
 /** The error of Go's dialler for an address that is not a host and a port. */
 function addressProblem(address: string): string | undefined {
   if (address === "") return "missing address";
-  const parts = /^(?:\[[^\]]*\]|[^:]*):([^:]*)$/.exec(address);
-  if (parts === null) {
+  const port = splitHostPort(address)?.port;
+  if (port === undefined) {
     const manyColons = address.startsWith("[") ? /\]:.*:/.test(address) : /:.*:/.test(address);
     const reason = manyColons ? "too many colons in address" : "missing port in address";
     return `address ${address}: ${reason}`;
   }
-  const [, port = ""] = parts;
   if (!/^\d*$/.test(port)) return `lookup tcp/${port}: unknown port`;
   return Number(port) > PORT_MAX ? `address ${port}: invalid port` : undefined;
 }

@@ -3,6 +3,7 @@
 import { isIP } from "node:net";
 import type * as Grpc from "@grpc/grpc-js";
 import { errorText } from "../base/error-text.ts";
+import { splitHostPort } from "../base/host-port.ts";
 import { addressesOf } from "../platform/name-resolver.ts";
 import type { LookUp } from "./socket.ts";
 
@@ -38,7 +39,7 @@ export function registerResolver({ experimental, status }: typeof Grpc): void {
       const listener = this.#listener;
       if (listener === undefined) return;
       this.#listener = undefined;
-      const [, name = "", port] = /^\[?(.*?)\]?:(\d+)$/.exec(this.#target) ?? [];
+      const { host: name = "", port } = splitHostPort(this.#target) ?? {};
       const found = isIP(name) === 0 ? this.#lookUp(name) : Promise.resolve([{ address: name }]);
       const report = (result: Parameters<typeof listener>[0]): void => {
         if (!this.#isDestroyed) listener(result, {}, null, "");

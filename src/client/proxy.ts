@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type Environment, eitherCase, needsNoProxy, splitAddress } from "../platform/no-proxy.ts";
+import { splitHostPort } from "../base/host-port.ts";
+import { type Environment, eitherCase, needsNoProxy } from "../platform/no-proxy.ts";
 import type { Endpoint } from "./endpoint.ts";
 
 /** An HTTP proxy that supports CONNECT. */
@@ -25,7 +26,7 @@ export function proxiesFor(
   const proxy = parseProxy(eitherCase(environment, "HTTPS_PROXY"));
   if (proxy === undefined) return endpoints.map(() => undefined);
   const isProxied = (address: string): boolean => {
-    const { host, port } = splitAddress(address) ?? {
+    const { host, port } = splitHostPort(address) ?? {
       host: address.replace(/^\[|\]$/g, ""),
       port: "",
     };
@@ -42,7 +43,7 @@ function parseProxy(text: string): HttpProxy | undefined {
   const parts = /^(?:[a-z][a-z\d+.-]*:\/\/)?(?:([^/?#]*)@)?([^/?#]+)/i.exec(text);
   const [, user, host = ""] = parts ?? [];
   if (host === "") return undefined;
-  const address = splitAddress(host) === undefined ? `${host}:${PORT_DEFAULT}` : host;
+  const address = splitHostPort(host) === undefined ? `${host}:${PORT_DEFAULT}` : host;
   if (user === undefined) return { address, credentials: undefined };
   const [, name = "", password = ""] = /^([^:]*):?(.*)$/s.exec(user) ?? [];
   try {

@@ -3,6 +3,7 @@
 import type { LookupAddress } from "node:dns";
 import type { LookupFunction, OnReadOpts, Socket } from "node:net";
 import { reclaim } from "../base/borrowed-bytes.ts";
+import { splitHostPort } from "../base/host-port.ts";
 import type { Endpoint, TlsOptions } from "./endpoint.ts";
 import type { HttpProxy } from "./proxy.ts";
 
@@ -79,7 +80,7 @@ export function established(
 export function dialAddress({ target }: Endpoint, lookUp?: LookUp) {
   const [, path] = /^unix:(.*)$/s.exec(target) ?? [];
   if (path !== undefined) return { path };
-  const [, host = "", port] = /^dns:\[?(.*?)\]?:(\d*)$/.exec(target) ?? [];
+  const { host = "", port } = splitHostPort(target.slice("dns:".length)) ?? {};
   // A name whose lookups time out must not delay the other endpoints. Addresses do not load this.
   const lookup: LookupFunction = (name, options, done) => {
     import("../platform/name-resolver.ts").then(

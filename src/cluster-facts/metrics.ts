@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { escapeForScreen } from "../base/terminal-text.ts";
+import { numberIn, seriesOf, valueIn } from "../base/prometheus-text.ts";
 import type { MetricFacts } from "../core/diagnosis/index.ts";
 
 /** Upper bounds in seconds with the number of observations up to them, ascending. */
@@ -101,11 +101,6 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
 
 const inMs = (seconds: number | undefined): number | undefined => seconds && seconds * 1000;
 
-function valueIn(lines: readonly string[], name: string): number | undefined {
-  const line = lines.find((candidate) => candidate.startsWith(`${name} `));
-  return line !== undefined && Number.isFinite(numberIn(line)) ? numberIn(line) : undefined;
-}
-
 function observerIn(lines: readonly string[]): MetricFacts["observer"] {
   const value = (name: string) => valueIn(lines, `etcdx_observer_${name}`);
   const labels = (name: string, label: string): string[] =>
@@ -168,19 +163,6 @@ function resourcesIn(lines: readonly string[]) {
   };
 }
 
-/** The series of a metric: the value of each, and a function for its labels. */
-function seriesOf(lines: readonly string[], name: string) {
-  return lines
-    .filter((line) => line.startsWith(`${name}{`) && Number.isFinite(numberIn(line)))
-    .map((line) => {
-      const pairs = line.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g);
-      const labels = new Map(Array.from(pairs, ([, key, text]) => [key, text]));
-      const label = (key: string): string =>
-        escapeForScreen(labels.get(key)?.replace(/\\(.)/g, "$1") ?? "");
-      return { label, value: numberIn(line) };
-    });
-}
-
 function listsIn(lines: readonly string[]) {
   const series = (name: string) => seriesOf(lines, name);
   const limits = new Map(
@@ -213,10 +195,6 @@ function listsIn(lines: readonly string[]) {
       value: label("value"),
     })),
   };
-}
-
-function numberIn(line: string): number {
-  return Number(line.slice(line.lastIndexOf(" ") + 1));
 }
 
 function bucketsOf(lines: readonly string[], start: string): Buckets {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { isIP } from "node:net";
+import { splitHostPort } from "../base/host-port.ts";
 import { parseGoUrl } from "./go-url.ts";
 
 /** A URL that a member listens on or advertises. */
@@ -52,9 +53,9 @@ function parseMemberUrl(text: string): MemberUrl | string {
     case "http":
     case "https": {
       const split = splitHostPort(host);
-      if (!split.ok) return `URL address does not have the form "host:port": ${text}`;
+      if (split === undefined) return `URL address does not have the form "host:port": ${text}`;
       if (path !== "") return `URL must not contain a path: ${text}`;
-      const { hostname, port } = split;
+      const [hostname, port] = [split.host, Number(split.port)];
       return { scheme, host, hostname, port, path, socketPath: undefined, text: parsed.url.text };
     }
     case "unix":
@@ -65,35 +66,6 @@ function parseMemberUrl(text: string): MemberUrl | string {
     default:
       return `URL scheme must be http, https, unix, or unixs: ${text}`;
   }
-}
-
-export type HostPort =
-  | { readonly ok: true; readonly hostname: string; readonly port: number }
-  | { readonly ok: false; readonly error: string };
-
-/** Splits `host:port` like Go's `net.SplitHostPort`, with its errors. */
-export function splitHostPort(address: string): HostPort {
-  const refuse = (reason: string): HostPort => ({
-    ok: false,
-    error: `address ${address}: ${reason}`,
-  });
-  const colon = address.lastIndexOf(":");
-  if (colon < 0) return refuse("missing port in address");
-  const portText = address.slice(colon + 1);
-  if (address.startsWith("[")) {
-    const end = address.indexOf("]");
-    if (end < 0) return refuse("missing ']' in address");
-    if (end + 1 === address.length) return refuse("missing port in address");
-    if (end + 1 !== colon) {
-      return refuse(
-        address[end + 1] === ":" ? "too many colons in address" : "missing port in address",
-      );
-    }
-    return { ok: true, hostname: address.slice(1, end), port: Number(portText) };
-  }
-  const hostname = address.slice(0, colon);
-  if (hostname.includes(":")) return refuse("too many colons in address");
-  return { ok: true, hostname, port: Number(portText) };
 }
 
 function isUnix(url: MemberUrl): boolean {

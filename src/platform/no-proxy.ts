@@ -4,6 +4,7 @@
 
 import { BlockList, isIP } from "node:net";
 import { domainToASCII } from "node:url";
+import { splitHostPort } from "../base/host-port.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -35,7 +36,7 @@ function parseException(item: string): readonly Exception[] {
     listed.addSubnet(network, Number(bits), familyOf(network));
     return [(host) => isListed(listed, host)];
   }
-  const { host, port } = splitAddress(item) ?? { host: item, port: "" };
+  const { host, port } = splitHostPort(item) ?? { host: item, port: "" };
   const isPort = (other: string): boolean => port === "" || port === other;
   if (host === "") return [];
   if (isIP(host) !== 0) {
@@ -64,14 +65,4 @@ function familyOf(address: string): "ipv4" | "ipv6" {
 
 function asciiName(host: string): string {
   return /^[\0-\x7f]*$/.test(host) ? host : domainToASCII(host) || host;
-}
-
-/** `host:port` or `[host]:port`; undefined without a port. */
-export function splitAddress(
-  address: string,
-): { readonly host: string; readonly port: string } | undefined {
-  const [, bracketed, plain = "", port = ""] =
-    /^(?:\[([^\]]*)\]|([^:]*)):([^:]*)$/.exec(address) ?? [];
-  if (bracketed === undefined && plain === "" && port === "") return undefined;
-  return { host: bracketed ?? plain, port };
 }

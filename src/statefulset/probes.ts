@@ -3,6 +3,7 @@
 // What a pod's metrics port shows, without credentials.
 
 import { errorText } from "../base/error-text.ts";
+import { seriesOf, valueIn } from "../base/prometheus-text.ts";
 import { httpGet } from "../client/index.ts";
 
 const PROBE_MS_MAX = 3000;
@@ -15,7 +16,7 @@ export interface MemberMetrics {
   readonly isLeader: boolean;
   readonly isLearner: boolean;
   /** Peers with streams in both directions. */
-  readonly connectedPeers: number;
+  readonly connectedPeers: number | undefined;
 }
 
 const get = (url: string, path: string) =>
@@ -46,12 +47,12 @@ export async function probe(url: string): Promise<ProbeResult> {
 /** Undefined if the member does not respond, or has not started. */
 export async function memberMetrics(url: string): Promise<MemberMetrics | undefined> {
   const { text = "" } = (await get(url, "/metrics").catch(() => undefined)) ?? {};
-  const members = text.match(/^etcd_network_known_peers\{.* 1$/gm)?.length;
-  if (members === undefined) return undefined;
-  const sample = (name: string): number | undefined => {
-    const value = new RegExp(`^${name} (.+)$`, "m").exec(text)?.[1];
-    return value === undefined ? undefined : Number(value);
-  };
+  const lines = text.split("\n");
+  const members = seriesOf(lines, "etcd_network_known_peers").filter(
+    ({ value }) => value === 1,
+  ).length;
+  if (members === 0) return undefined;
+  const sample = (name: string) => valueIn(lines, name);
   return {
     members,
     voters: sample("etcdx_voters") ?? members,

@@ -2,6 +2,7 @@
 
 import { errorText } from "../../base/error-text.ts";
 import { goQuote } from "../../base/go-quote.ts";
+import { valueIn } from "../../base/prometheus-text.ts";
 import { errorCode } from "../../base/system-error.ts";
 import { type ClientOptions, httpGet } from "../../client/index.ts";
 
@@ -19,19 +20,14 @@ export async function residentMemory({
   const url = `${base}/metrics`;
   try {
     const { text } = await httpGet(base, "/metrics", { tls, timeoutMs: METRICS_MS_MAX });
-    return parseMemory(text);
+    return (
+      valueIn(text.split("\n"), RESIDENT_MEMORY) ?? {
+        problem: `could not find: ${RESIDENT_MEMORY}`,
+      }
+    );
   } catch (error) {
     return { problem: `fetch error: Get ${goQuote(url)}: ${reason(error, url)}` };
   }
-}
-
-function parseMemory(text: string): number | { readonly problem: string } {
-  const line = text.split("\n").find((candidate) => candidate.startsWith(RESIDENT_MEMORY));
-  const value = line?.slice(RESIDENT_MEMORY.length).trim() ?? "";
-  if (value === "") return { problem: `could not find: ${RESIDENT_MEMORY}` };
-  const bytes = Number(value);
-  if (!Number.isNaN(bytes)) return bytes;
-  return { problem: `parse error: strconv.ParseFloat: parsing ${goQuote(value)}: invalid syntax` };
 }
 
 function reason(error: unknown, url: string): string {

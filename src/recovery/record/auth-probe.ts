@@ -3,6 +3,7 @@
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
+import { valueIn } from "../../base/prometheus-text.ts";
 import { Client, type ClientOptions, httpGet, isRpcError } from "../../client/index.ts";
 import { hasAuthentication, termAfter } from "../../core/archive/index.ts";
 import { soon, ZERO } from "./connect.ts";
@@ -53,7 +54,8 @@ export class AuthProbe {
     const page = await httpGet(endpoint, "/metrics", { tls, timeoutMs: 2 * CHECK_MS }).catch(
       () => {},
     );
-    const value = Number(/^etcd_debugging_auth_revision (\S+)$/m.exec(page?.text ?? "")?.[1]);
+    const value =
+      valueIn(page?.text.split("\n") ?? [], "etcd_debugging_auth_revision") ?? Number.NaN;
     const isRead = Number.isInteger(value) && value < 2 ** 40;
     this.#metricsAtMs = nowMs + (isRead ? AUTH_REVISION_MS : AUTH_REVISION_RETRY_MS);
     return isRead ? value : undefined;

@@ -5,6 +5,7 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Timers } from "../../base/contracts/timers.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
+import { hostOf } from "../../base/host-port.ts";
 import { matcherOf, type RateLimitConfig, type RateRule } from "../config/index.ts";
 import {
   type CallInfo,
@@ -253,11 +254,4 @@ interface LimitedCall extends CallInfo {
 
 function limitText({ rule }: Account, waitMs: number): string {
   return `etcdx: rate limit exceeded (${rule.text}): retry in ${Math.ceil(waitMs)} ms`;
-}
-
-/** `10.0.0.1` of `10.0.0.1:5000`, `::1` of `[::1]:5000`, and `@` for a unix socket. */
-function hostOf(peerAddress: string): string {
-  const port = peerAddress.lastIndexOf(":");
-  if (port < 0) return peerAddress;
-  return peerAddress.startsWith("[") ? peerAddress.slice(1, port - 1) : peerAddress.slice(0, port);
 }

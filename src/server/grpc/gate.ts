@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { isUtf8 } from "node:buffer";
 import {
   AuthService,
   ClusterService,
@@ -181,7 +182,9 @@ export class Gate {
     if (NEEDS_3_5.has(call.path) && this.#dependencies.mayHave34Members())
       return rpcErrors.notCapable;
     const version = call.metadata.get("client-api-version");
-    if (version !== undefined && !isUtf8(version)) return rpcErrors.invalidClientAPIVersion;
+    // Header values have one character per byte.
+    if (version !== undefined && !isUtf8(Buffer.from(version, "latin1")))
+      return rpcErrors.invalidClientAPIVersion;
     this.#dependencies.called(type, version);
     return wantsLeader(call) && !this.#dependencies.hasLeader() ? rpcErrors.noLeader : undefined;
   }
@@ -215,16 +218,4 @@ export function wantsLeader({ metadata }: CallIdentity): boolean {
 function isForLearners(path: string, message: Uint8Array): boolean {
   if (path === MaintenanceService.status.path || path.startsWith("/etcdx.")) return true;
   return path === KVService.range.path && RangeRequest.decode(message).serializable;
-}
-
-/** Header values have one character per byte. */
-function isUtf8(value: string): boolean {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: the range is that of ASCII.
-  if (/^[\x00-\x7f]*$/.test(value)) return true;
-  try {
-    new TextDecoder("utf-8", { fatal: true }).decode(Buffer.from(value, "latin1"));
-    return true;
-  } catch {
-    return false;
-  }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { TLSSocket } from "node:tls";
+import { hostOf } from "../../base/host-port.ts";
 import type { HttpRequest, HttpResponse } from "../net/index.ts";
 import { respond, respondError } from "./respond.ts";
 
@@ -18,7 +19,7 @@ export function admits(
   request: HttpRequest,
   response: HttpResponse,
 ): boolean {
-  const host = hostnameOf(request.headersDistinct["host"]?.[0] ?? "");
+  const host = hostOf(request.headersDistinct["host"]?.[0] ?? "");
   if (hosts.length > 0 && !(request.socket instanceof TLSSocket) && !hosts.includes(host)) {
     respondError(response, 421, unknownHost(host));
     return false;
@@ -35,11 +36,6 @@ function allow(response: HttpResponse, origin: string): void {
   response.setHeader("Access-Control-Allow-Headers", "accept, content-type, authorization");
   response.setHeader("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE");
   response.setHeader("Access-Control-Allow-Origin", origin);
-}
-
-/** The name without its port, and without the brackets of an IPv6 address with a port. */
-function hostnameOf(host: string): string {
-  return host.replace(/^(?:\[([^\]]*)\]|([^:]*)):\d*$/, "$1$2");
 }
 
 function unknownHost(host: string): string {

@@ -12,6 +12,7 @@ import {
   trace,
 } from "@opentelemetry/api";
 import { GrpcCode } from "../../base/grpc-code.ts";
+import { splitHostPort } from "../../base/host-port.ts";
 import type { CallInfo, CallObserver, CancelReason } from "../h2/index.ts";
 import type { Turn, TurnTimes } from "../replica/index.ts";
 import { describeRequest, type RequestDescription } from "./request-attributes.ts";
@@ -138,6 +139,6 @@ export class CallTracer implements CallObserver {
 }
 
 function addressOf(address: string | undefined): Readonly<Record<string, string | number>> {
-  const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address ?? "") ?? [];
+  const { host, port } = splitHostPort(address ?? "") ?? {};
   return host === undefined ? {} : { "server.address": host, "server.port": Number(port) };
 }
