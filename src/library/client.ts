@@ -1,9 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The exports of `etcdx/client`: the client, and the methods and messages for its calls. */
 
-import type { CallOptions, ClientOptions, Connection } from "../client/index.ts";
+import type { ClientOptions } from "../client/index.ts";
 import { Client as ClusterClient } from "../client/index.ts";
-import { type TransportOptions, transportOptions } from "./client/transport.ts";
+import {
+  aBoolean,
+  aCount,
+  aDuration,
+  aFunction,
+  anArray,
+  anything,
+  checkOptions,
+  type Rule,
+} from "./client/arguments.ts";
+import { TRANSPORT, type TransportOptions, transportOptions } from "./client/transport.ts";
 
 export * from "../api/gen/etcdserverpb.ts";
 export { Event, Event_EventType, KeyValue } from "../api/gen/mvccpb.ts";
@@ -54,13 +64,11 @@ export {
   ConflictError,
   EtcdError,
   ExistsError,
-  FullError,
-  FullError as QuotaExceededError,
+  LeaseLostError,
   LoginError,
-  LostError,
-  LostError as LeaseLostError,
   NotFoundError,
   PermissionError,
+  QuotaExceededError,
   TimeoutError,
   UnavailableError,
 } from "./client/errors.ts";
@@ -78,6 +86,27 @@ export type { Change, Watch } from "./client/watches.ts";
 
 const CONNECT_TIMEOUT_MS = 10_000;
 
+const OPTIONS: Record<keyof ClientOptions | keyof TransportOptions, Rule> = {
+  endpoints: anArray,
+  dialTimeoutMs: aDuration,
+  silenceTimeoutMs: aDuration,
+  connectTimeoutMs: aDuration,
+  keepaliveTimeMs: aDuration,
+  keepaliveTimeoutMs: aDuration,
+  keepaliveWithoutCalls: aBoolean,
+  sendBytesMax: aCount,
+  receiveBytesMax: aCount,
+  tls: anything,
+  login: anything,
+  seeksLeader: aBoolean,
+  ignoresProxy: aBoolean,
+  dialer: anything,
+  onWait: aFunction,
+  waitsForRateLimits: aBoolean,
+  onAttemptFailure: aFunction,
+  ...TRANSPORT,
+};
+
 /**
  * The low-level client: `call(method, request, options)` calls any unary method of etcd's gRPC API,
  * and `connected()` gives a connection for streams. Default endpoint: `localhost:2379`.
@@ -85,24 +114,14 @@ const CONNECT_TIMEOUT_MS = 10_000;
 export class Client extends ClusterClient {
   /** Connects with the first call. */
   constructor(options: Partial<ClientOptions> & TransportOptions = {}) {
-    const { transport, grpc, ...others } = options;
+    const { transport, grpc, ...others } = checkOptions(options, OPTIONS);
     const defaults = { endpoints: ["localhost:2379"], connectTimeoutMs: CONNECT_TIMEOUT_MS };
     const all = { ...defaults, ...others };
     super({ ...transportOptions({ transport, grpc }, all), ...all });
-  }
-
-  /** The same as `connected`. */
-  connectedForCalls(options?: CallOptions): Promise<Connection> {
-    return this.connected(options);
   }
 
   /** Calls `close`. */
   [Symbol.dispose](): void {
     this.close();
   }
-}
-
-/** Returns its argument: errors of `Client` are `RpcError`s already. Kept for compatibility. */
-export function toRpcError(error: unknown): unknown {
-  return error;
 }

@@ -3,9 +3,8 @@
 import { types } from "node:util";
 import { AuthService } from "../../api/gen/etcdserverpb.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { aString, check, checkObject, rule, standsFor } from "./arguments.ts";
+import { aString, check, checkObject, rule } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
-import { asksFor, type CallRules, checkOptions, WRITE } from "./options.ts";
 import { checkNamed, keyRange, type Range } from "./ranges.ts";
 import { isKey, type Key, keyBytes } from "./values.ts";
 
@@ -25,9 +24,6 @@ const USER = {
       [...value].every((role) => typeof role === "string"),
   ),
 };
-
-const namesUserField = standsFor({ password: ["pass", "pwd"], roles: [] });
-const PERMISSION: CallRules = { ...WRITE, effects: [...WRITE.effects, "namespace", "range"] };
 
 /** Role-based access control: users have roles, and roles have permissions on keys. */
 export class Auth {
@@ -54,12 +50,7 @@ export class Auth {
     user: { password?: string; roles?: readonly string[] },
     limits?: Limits,
   ): Promise<void> {
-    checkObject(
-      "the user",
-      user,
-      USER,
-      (...found) => namesUserField(...found) || asksFor(WRITE.effects)(...found),
-    );
+    checkObject("the user", user, USER);
     const { password = "", roles = [] } = user;
     const options = { noPassword: password === "" };
     await this.#calls.write(AuthService.userAdd, { name, password, options }, limits);
@@ -116,21 +107,13 @@ export class Auth {
   async allow(role: string, access: Access, keys: Key | Range, limits?: Limits): Promise<void> {
     check("the access", access, anAccess);
     const perm = { permType: permTypes[access], ...rangeOf(keys) };
-    await this.#calls.write(
-      AuthService.roleGrantPermission,
-      { name: role, perm },
-      checkOptions(limits, PERMISSION),
-    );
+    await this.#calls.write(AuthService.roleGrantPermission, { name: role, perm }, limits);
   }
 
   /** Revokes a role's permission on exactly this key or range. */
   async forbid(role: string, keys: Key | Range, limits?: Limits): Promise<void> {
     const request = { role, ...rangeOf(keys) };
-    await this.#calls.write(
-      AuthService.roleRevokePermission,
-      request,
-      checkOptions(limits, PERMISSION),
-    );
+    await this.#calls.write(AuthService.roleRevokePermission, request, limits);
   }
 }
 

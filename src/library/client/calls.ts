@@ -11,8 +11,8 @@ import {
   WANTS_LEADER,
   WatchSession,
 } from "../../client/index.ts";
+import { checkOptions } from "./arguments.ts";
 import { explained } from "./errors.ts";
-import { checkOptions, READ, WRITE } from "./options.ts";
 
 export const LEADERLESS_PAUSE_MS = 100;
 
@@ -57,18 +57,17 @@ export class Calls {
   }
 
   /** For a write: it is executed at most once. */
-  async write<Request, Response>(
+  write<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     request: Init<Request>,
     limits: Limits = {},
   ): Promise<Response> {
-    const checked = checkOptions(limits, WRITE);
-    return this.run(checked, (options) => this.client.call(method, request, options));
+    return this.run(limits, (options) => this.client.call(method, request, options));
   }
 
   /** @throws {EtcdError} or the reason of the signal */
   async run<T>(limits: Limits, work: (options: CallOptions) => Promise<T>): Promise<T> {
-    const { signal, timeoutMs = this.timeoutMs } = checkOptions(limits, READ);
+    const { signal, timeoutMs = this.timeoutMs } = checkOptions(limits);
     signal?.throwIfAborted();
     const startMs = Date.now();
     const deadlineMs = startMs + timeoutMs;

@@ -2,11 +2,10 @@
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { createdAt, firstIn, queueRange } from "../../concurrency/key-queue.ts";
-import { aSignal } from "./arguments.ts";
+import { aSignal, checkOptions } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
-import { LostError } from "./errors.ts";
+import { LeaseLostError } from "./errors.ts";
 import { Hold, type HoldOptions, holdOptionsOf, waitInQueue } from "./holds.ts";
-import { checkOptions } from "./options.ts";
 import type { FirstKey } from "./queue.ts";
 import { Entry, type Value, valueBytes } from "./values.ts";
 import { Watch } from "./watches.ts";
@@ -25,7 +24,7 @@ export class Leadership extends Hold {
 
   /**
    * Updates the leader's value without a new election.
-   * @throws {LostError} if the leadership was lost
+   * @throws {LeaseLostError} if the leadership was lost
    */
   async proclaim(value: Value, limits?: Limits): Promise<void> {
     const { key, revision, lease } = this.#own;
@@ -33,7 +32,7 @@ export class Leadership extends Hold {
     const request = { compare: [createdAt(key, revision)], success: [{ requestPut: put }] };
     const { succeeded } = await this.#calls.write(KVService.txn, request, limits);
     if (succeeded) return;
-    const reason = new LostError("another one leads");
+    const reason = new LeaseLostError("another one leads");
     this.lose(reason);
     throw reason;
   }
@@ -54,7 +53,7 @@ export class Election {
   campaign(value: Value, options?: HoldOptions): Promise<Leadership>;
   /**
    * Runs `work` as the leader, resigns, and returns its result.
-   * @throws {LostError} if the leadership was lost before `work` finished
+   * @throws {LeaseLostError} if the leadership was lost before `work` finished
    */
   campaign<T>(
     value: Value,
@@ -88,7 +87,7 @@ export class Election {
    * when the last candidate resigns.
    */
   async *observe(options: Pick<Limits, "signal"> = {}): AsyncGenerator<Entry> {
-    const { signal } = checkOptions(options, { rules: { signal: aSignal }, effects: [] });
+    const { signal } = checkOptions(options, { signal: aSignal });
     let { leader, revision } = await this.#read({ signal });
     if (leader !== undefined) yield leader;
     const request = { ...queueRange(this.#name), startRevision: revision + 1 };

@@ -51,9 +51,9 @@ export class ExistsError extends EtcdError {
   override readonly name = "ExistsError";
 }
 
-/** The database has reached its space quota. Also exported as `QuotaExceededError`. */
-export class FullError extends EtcdError {
-  override readonly name = "FullError";
+/** The database has reached its space quota. */
+export class QuotaExceededError extends EtcdError {
+  override readonly name = "QuotaExceededError";
 }
 
 /** `transact` gave up: every attempt conflicted with a concurrent write. */
@@ -61,9 +61,9 @@ export class ConflictError extends EtcdError {
   override readonly name = "ConflictError";
 }
 
-/** A lease, lock or leadership was lost or released. Also exported as `LeaseLostError`. */
-export class LostError extends EtcdError {
-  override readonly name = "LostError";
+/** A lease, lock or leadership was lost or released. */
+export class LeaseLostError extends EtcdError {
+  override readonly name = "LeaseLostError";
 }
 
 /** The client was closed. */
@@ -81,7 +81,7 @@ class Compacted extends CompactedError {
 
 const classes: readonly (readonly [ErrorClass, readonly { readonly message: string }[]])[] = [
   [Compacted, [rpcErrors.compacted]],
-  [FullError, [rpcErrors.noSpace]],
+  [QuotaExceededError, [rpcErrors.noSpace]],
   [PermissionError, [rpcErrors.permissionDenied]],
   [
     LoginError,

@@ -5,36 +5,31 @@ import { Client, parseEndpoint } from "../../client/index.ts";
 import {
   aCount,
   aDuration,
-  advisory,
   anything,
   aString,
-  checkProperties,
+  checkObject,
   describe,
   isObject,
-  numeric,
-  optional,
   orNull,
   rule,
-  warn,
 } from "./arguments.ts";
 import { Auth } from "./auth.ts";
 import { Calls, type Limits } from "./calls.ts";
 import { Keys } from "./keys.ts";
 import { Lease } from "./leases.ts";
 import { Maintenance } from "./maintenance.ts";
-import { asksFor } from "./options.ts";
-import { type TransportOptions, transportOptions } from "./transport.ts";
+import { TRANSPORT, type TransportOptions, transportOptions } from "./transport.ts";
 
 /** PEM, as text or bytes: the content of a file, not its name. */
 type Pem = string | Uint8Array;
 
-/** Options of a client. An unknown option throws if it asks for a namespace or TLS, and otherwise warns. */
+/** Options of a client. */
 export interface EtcdOptions extends TransportOptions {
   /** Calls run as this user, even if `tls` has a client certificate. */
   readonly user?: string | undefined;
   /** The password of `user`. */
   readonly password?: string | undefined;
-  /** Enables TLS for endpoints without a scheme; `https://` endpoints always use it. */
+  /** Enables TLS for endpoints without a scheme; `https://` endpoints always use it, and `http://` is an error. */
   readonly tls?: EtcdTls | undefined;
   /** Timeout of a call in milliseconds. Default: 5000. */
   readonly timeoutMs?: number | undefined;
@@ -69,24 +64,19 @@ const TIMEOUT_MS = 5000;
 
 const OPTIONS = {
   user: orNull(aString),
-  password: advisory(orNull(aString)),
+  password: orNull(aString),
   tls: anything,
   timeoutMs: aDuration,
-  silenceTimeoutMs: optional(
-    numeric(rule("a positive number", (value) => typeof value === "number" && value > 0)),
-  ),
-  sendBytesMax: optional(aCount),
-  receiveBytesMax: optional(aCount),
-  transport: anything,
-  grpc: anything,
+  silenceTimeoutMs: rule("a positive number", (value) => typeof value === "number" && value > 0),
+  sendBytesMax: aCount,
+  receiveBytesMax: aCount,
+  ...TRANSPORT,
 };
-const aPem = advisory(
-  rule(
-    "the content of a PEM file",
-    (value) =>
-      (typeof value === "string" || types.isUint8Array(value)) &&
-      Buffer.from(value).includes("-----BEGIN "),
-  ),
+const aPem = rule(
+  "the content of a PEM file",
+  (value) =>
+    (typeof value === "string" || types.isUint8Array(value)) &&
+    Buffer.from(value).includes("-----BEGIN "),
 );
 const TLS = { authorities: aPem, certificate: aPem, key: aPem };
 
@@ -101,15 +91,13 @@ export class Etcd extends Keys implements AsyncDisposable {
 
   /**
    * Connects with the first call.
-   * @param to endpoints of one cluster (`host:port` or URLs), or a running server. Default:
-   * `localhost:2379`
+   * @param to endpoints of one cluster (`host:port` or URLs), or a running server. Without any
+   * argument, `localhost:2379`; `undefined` is an error
    * @throws {TypeError} for an invalid endpoint or option
    */
-  constructor(
-    to: string | readonly string[] | EtcdServer = "localhost:2379",
-    options: EtcdOptions = {},
-  ) {
-    const calls = connect(to, options);
+  constructor(to?: string | readonly string[] | EtcdServer, options: EtcdOptions = {}) {
+    // An unset variable must not select the cluster on this machine.
+    const calls = connect(arguments.length === 0 ? "localhost:2379" : to, options);
     super(calls, new Uint8Array());
     this.client = calls.client;
     this.auth = new Auth(calls);
@@ -134,20 +122,9 @@ export class Etcd extends Keys implements AsyncDisposable {
   }
 }
 
-function connect(to: string | readonly string[] | EtcdServer, given: EtcdOptions): Calls {
+function connect(to: unknown, options: EtcdOptions): Calls {
   const endpoints = endpointsOf(to);
-  if (typeof given === "bigint") throw new TypeError("the client's options must be an object");
-  const options = checkProperties("the client's options", given, OPTIONS, (property, object) => {
-    // `grpc.credentials` replaces `tls`.
-    const tls = given.tls ?? given.grpc?.credentials;
-    const isEncrypted = endpoints.every((each) => parseEndpoint(each).security === "required");
-    if (isEncrypted && object[property] === true && asksFor(["tls"])(property, object))
-      return false;
-    return (
-      isPrefix(property, object) ||
-      asksFor(["namespace", "tls"], OPTIONS)(property, { ...object, tls })
-    );
-  });
+  checkObject("the client's options", options, OPTIONS);
   const { silenceTimeoutMs, sendBytesMax, receiveBytesMax } = options;
   const client = new Client({
     endpoints,
@@ -155,19 +132,14 @@ function connect(to: string | readonly string[] | EtcdServer, given: EtcdOptions
     ...(sendBytesMax && { sendBytesMax }),
     ...(receiveBytesMax && { receiveBytesMax }),
     ...loginOptions(options),
-    ...tlsOptions(options, endpoints),
+    ...tlsOptions(options),
     ...transportOptions(options, { ...options, endpoints }),
   });
   return new Calls(client, options.timeoutMs ?? TIMEOUT_MS);
 }
 
-/** For a client, a prefix can only mean a namespace. */
-function isPrefix(property: string, options: Record<string, unknown>): boolean {
-  return property === "prefix" && Boolean(options[property]);
-}
-
-function endpointsOf(to: string | readonly string[] | EtcdServer): readonly string[] {
-  const urls: unknown = isObject(to) && "clientUrls" in to ? to.clientUrls : to;
+function endpointsOf(to: unknown): readonly string[] {
+  const urls: unknown = isObject(to) && "clientUrls" in to ? to["clientUrls"] : to;
   const endpoints: unknown = typeof urls === "string" ? urls.split(",") : urls;
   if (!Array.isArray(endpoints) || endpoints.some((endpoint) => typeof endpoint !== "string")) {
     throw new TypeError(`endpoints must be strings or a running server, not ${describe(to)}`);
@@ -182,38 +154,19 @@ function endpointsOf(to: string | readonly string[] | EtcdServer): readonly stri
 /** An empty user, as from an unset environment variable, is none. */
 function loginOptions({ user, password }: EtcdOptions) {
   if (user) return { login: { username: user, password: password ?? "" } };
-  if (password) warn("ignoring `password`, which needs a `user`");
+  if (password) throw new TypeError("`password` needs a `user`");
   return {};
 }
 
-/** Node's `ca` is used, since ignoring it would trust all of the system's CAs, and 0.3.0 accepted it. */
-function withCaAsAuthorities(tls: EtcdTls): EtcdTls {
-  if (!isObject(tls) || tls["authorities"] !== undefined) return tls;
-  const { ca, ...others } = tls;
-  const files: unknown[] = [ca].flat();
-  if (files.length === 0 || files.some((file) => aPem(file) !== undefined)) return tls;
-  warn("`ca` in `tls` should be named `authorities`");
-  return { ...others, authorities: files.map((file) => Buffer.from(file as Pem)).join("\n") };
-}
-
-function tlsOptions(options: EtcdOptions, [first = ""]: readonly string[]) {
-  if (!options.tls) return {};
-  const tls = checkProperties(
-    "`tls`",
-    withCaAsAuthorities(options.tls),
-    TLS,
-    asksFor(["authorities", "verification"], TLS),
-  );
+function tlsOptions({ tls }: EtcdOptions) {
+  if (tls === undefined) return {};
+  checkObject("`tls`", tls, TLS);
   if ((tls.certificate === undefined) !== (tls.key === undefined)) {
-    warn("`tls` needs both `certificate` and `key`, or neither");
+    throw new TypeError("`tls` needs both `certificate` and `key`, or neither");
   }
   const pem = (name: keyof EtcdTls) => {
     const text = tls[name];
     return text === undefined ? {} : { [name]: Buffer.from(text) };
   };
-  const files = { ...pem("authorities"), ...pem("certificate"), ...pem("key") };
-  if (parseEndpoint(first).security === "none" && Object.keys(files).length > 0) {
-    warn(`\`tls\` is given, but ${first} is not encrypted: use https://`);
-  }
-  return { tls: files };
+  return { tls: { ...pem("authorities"), ...pem("certificate"), ...pem("key") } };
 }

@@ -4,11 +4,10 @@ import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { timerDelay } from "../../base/timer-delay.ts";
 import { within } from "../../client/index.ts";
 import { untilDeleted } from "../../concurrency/key-queue.ts";
-import { aTtl, describe, LIMITS } from "./arguments.ts";
+import { aTtl, checkOptions, describe, LIMITS } from "./arguments.ts";
 import type { Calls } from "./calls.ts";
-import { EtcdError, explained, LostError, TimeoutError } from "./errors.ts";
+import { EtcdError, explained, LeaseLostError, TimeoutError } from "./errors.ts";
 import { Lease } from "./leases.ts";
-import { type CallRules, checkOptions } from "./options.ts";
 import { polledSignal } from "./polled-signal.ts";
 import { enqueueAndWait, type FirstKey, RetryingCalls } from "./queue.ts";
 
@@ -23,11 +22,7 @@ export interface HoldOptions {
 }
 
 const TTL_DEFAULT = 10;
-const HOLD: CallRules = {
-  rules: { ttl: aTtl, ...LIMITS },
-  effects: ["namespace", "lease", "wait"],
-  number: "{ ttl } or { timeoutMs }",
-};
+const HOLD = { ttl: aTtl, ...LIMITS };
 /** Before a holder whose watch was rejected reads its key and watches again. */
 const REWATCH_PAUSE_MS = 1000;
 const KEY_DELETED = "the key of the lock or election was deleted";
@@ -40,11 +35,11 @@ export function holdOptionsOf(
   first: HoldOptions | ((hold: never) => unknown) | undefined,
   second: HoldOptions | undefined,
 ): HoldOptions {
-  if (typeof first !== "function" && typeof second === "function") {
+  if (typeof first !== "function" && second !== undefined) {
     throw new TypeError(`the work must be a function before the options, not ${describe(first)}`);
   }
   const options = typeof first === "function" ? second : first;
-  return checkOptions(options, HOLD) ?? {};
+  return options === undefined ? {} : checkOptions(options, HOLD);
 }
 
 /**
@@ -86,15 +81,15 @@ export async function waitInQueue(
 }
 
 /**
- * Node's functions wrap the reason of a signal in an `AbortError`. The result is a `LostError` with
+ * Node's functions wrap the reason of a signal in an `AbortError`. The result is a `LeaseLostError` with
  * that error's name, code and other properties, so that callers can test for either.
  */
 function asLoss(error: unknown, { reason }: AbortSignal): unknown {
   const isWrapper = error instanceof Error && error.name === "AbortError" && error.cause === reason;
-  if (!isWrapper || !(reason instanceof LostError)) return error;
+  if (!isWrapper || !(reason instanceof LeaseLostError)) return error;
   // An error of the caller's own class lacks Node's code.
   if (!("code" in error) || error.code !== "ABORT_ERR") return error;
-  return Object.assign(new LostError(error.message, { cause: reason }), error, {
+  return Object.assign(new LeaseLostError(error.message, { cause: reason }), error, {
     name: error.name,
   });
 }
@@ -107,7 +102,7 @@ export class Hold implements AsyncDisposable {
    */
   readonly token: number;
   /**
-   * Aborts with a `LostError` when the lock is lost or released. Reading `aborted` checks the
+   * Aborts with a `LeaseLostError` when the lock is lost or released. Reading `aborted` checks the
    * lease's deadline, so it is accurate in synchronous code too.
    */
   readonly signal: AbortSignal;
@@ -135,7 +130,7 @@ export class Hold implements AsyncDisposable {
    * Reports that the key is gone, and revokes the lease: nothing is left that blocks others.
    * @internal
    */
-  protected lose(reason = new LostError(KEY_DELETED)): void {
+  protected lose(reason = new LeaseLostError(KEY_DELETED)): void {
     if (this.signal.aborted) return;
     this.#end.abort(reason);
     // It is no longer renewed, so it expires if this fails.
@@ -144,7 +139,7 @@ export class Hold implements AsyncDisposable {
 
   /**
    * Runs the work, and then releases the hold.
-   * @throws {LostError} if it was lost before the work was done
+   * @throws {LeaseLostError} if it was lost before the work was done
    * @internal
    */
   static async during<H extends Hold, T>(hold: H, work: (hold: H) => T): Promise<Awaited<T>> {
@@ -183,7 +178,7 @@ export class Hold implements AsyncDisposable {
     const reading = this.#calls.read(KVService.range, { key: this.#key }, { signal: this.signal });
     // Without a response, the lease's deadline is all that is known, and it was met.
     const response = await reading.catch((error: unknown) => {
-      if (error instanceof EtcdError && !(error instanceof LostError)) return undefined;
+      if (error instanceof EtcdError && !(error instanceof LeaseLostError)) return undefined;
       throw error;
     });
     if (response === undefined || response.kvs[0]?.createRevision === this.token) return;
@@ -204,6 +199,6 @@ export class Hold implements AsyncDisposable {
   }
 
   #markReleased(): void {
-    if (!this.signal.aborted) this.#end.abort(new LostError("it was released"));
+    if (!this.signal.aborted) this.#end.abort(new LeaseLostError("it was released"));
   }
 }

@@ -10,18 +10,16 @@ import {
   anything,
   check,
   checkObject,
-  isObject,
+  checkOptions,
   LIMITS,
-  numeric,
-  optional,
-  standsFor,
+  type Rule,
+  rejectOptions,
 } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
 import { Election } from "./elections.ts";
 import { Hold, type HoldOptions, holdOptionsOf, waitInQueue } from "./holds.ts";
 import { type Lease, leaseIdOf } from "./leases.ts";
-import { asksFor, type CallRules, checkOptions, rejectOptions } from "./options.ts";
-import { checkNamed, checkRange, keyRange, RANGE, type Range } from "./ranges.ts";
+import { checkNamed, keyRange, RANGE, type Range } from "./ranges.ts";
 import { Attempt, repeatedly } from "./transact.ts";
 import {
   comparesOf,
@@ -64,47 +62,12 @@ interface Limited {
   readonly limit?: number | undefined;
 }
 
-const aLimit = numeric((value) => (value === Infinity ? undefined : aCount(value)));
-const LIMITED_RANGE = { ...RANGE, limit: optional(aLimit) };
+const aLimit: Rule = (value) => (value === Infinity ? undefined : aCount(value));
+const LIMITED_RANGE = { ...RANGE, limit: aLimit };
 const TRANSACTION = { when: anArray, do: anArray, otherwise: anArray };
-const namesBranch = standsFor({
-  when: ["if", "compare", "conditions"],
-  do: ["then", "success", "steps"],
-  otherwise: ["else", "failure"],
-});
-
-const READ = { revision: optional(aCount), ...LIMITS };
-const CALLS = {
-  put: {
-    rules: { lease: anything, ...LIMITS },
-    effects: ["namespace", "condition", "expiry"],
-    number: "{ lease }",
-  },
-  get: { rules: READ, effects: ["namespace", "range", "revision"], number: "{ revision }" },
-  getAll: {
-    rules: READ,
-    effects: ["namespace", "bounds", "limit", "filter", "revision"],
-    number: "{ revision }",
-  },
-  count: {
-    rules: READ,
-    effects: ["namespace", "bounds", "filter", "revision"],
-    number: "{ revision }",
-  },
-  delete: { rules: LIMITS, effects: ["namespace", "range", "condition"], number: "{ timeoutMs }" },
-  deleteAll: {
-    rules: LIMITS,
-    effects: ["namespace", "bounds", "limit", "filter", "condition"],
-    number: "{ timeoutMs }",
-  },
-  transaction: { rules: LIMITS, effects: ["namespace", "condition", "expiry"] },
-  watch: {
-    rules: { after: aCount, previous: aBoolean, ...LIMITS },
-    effects: ["namespace", "range", "filter", "start", "previous"],
-    number: "{ after }",
-  },
-  election: { rules: {}, effects: ["namespace", "lease", "wait"] },
-} as const satisfies Record<string, CallRules>;
+const PUT = { lease: anything, ...LIMITS };
+const READ = { revision: aCount, ...LIMITS };
+const WATCH = { after: aCount, previous: aBoolean, ...LIMITS };
 
 /** The key-value API of a cluster, or of one namespace in it. */
 export class Keys {
@@ -128,7 +91,7 @@ export class Keys {
 
   /** Stores a value, and returns the new revision. */
   async put(key: Key, value: Value, options: PutOptions = {}): Promise<number> {
-    const { lease, ...limits } = checkOptions(options, CALLS.put);
+    const { lease, ...limits } = checkOptions(options, PUT);
     const request = { key: this.#at(key), value: valueBytes(value), lease: leaseIdOf(lease) };
     const { header } = await this.calls.write(KVService.put, request, limits);
     return header?.revision ?? 0;
@@ -136,7 +99,7 @@ export class Keys {
 
   /** Reads a key; undefined if it does not exist. */
   async get(key: Key, options: ReadOptions = {}): Promise<Entry | undefined> {
-    const { revision, ...limits } = checkOptions(options, CALLS.get);
+    const { revision, ...limits } = checkOptions(options, READ);
     const request = { key: this.#at(key), revision };
     const { kvs } = await this.calls.read(KVService.range, request, limits);
     return kvs[0] && new Entry(kvs[0], this.#namespace.length);
@@ -161,13 +124,8 @@ export class Keys {
     for await (const { entries } of this.#pages(range, options)) yield* entries;
   }
 
-  async *#pages(given: Range & Limited, options: ReadOptions | undefined) {
-    const { revision = 0, ...limits } = checkOptions(options, CALLS.getAll, given) ?? {};
-    const range = checkRange(
-      withoutShared(given, options ?? {}, "revision"),
-      LIMITED_RANGE,
-      standsFor({ limit: [] }),
-    );
+  async *#pages(range: Range & Limited, options: ReadOptions = {}) {
+    const { revision = 0, ...limits } = checkOptions(options, READ);
     const request = { ...keyRange(range, this.#namespace, LIMITED_RANGE), revision };
     let rest = range.limit ?? Infinity;
     let pairs = PAGE_PAIRS;
@@ -188,25 +146,22 @@ export class Keys {
 
   /** Counts the keys in a range. */
   async count(range: Range = {}, options: ReadOptions = {}): Promise<number> {
-    const { revision, ...limits } = checkOptions(options, CALLS.count, range);
-    const bounds = withoutShared(range, options, "revision");
-    const request = { ...keyRange(bounds, this.#namespace), revision, countOnly: true };
+    const { revision, ...limits } = checkOptions(options, READ);
+    const request = { ...keyRange(range, this.#namespace), revision, countOnly: true };
     return (await this.calls.read(KVService.range, request, limits)).count;
   }
 
   /** Deletes a key, and returns whether it existed. */
   async delete(key: Key, limits?: Limits): Promise<boolean> {
     const request = { key: this.#at(key) };
-    const checked = checkOptions(limits, CALLS.delete);
-    return (await this.calls.write(KVService.deleteRange, request, checked)).deleted > 0;
+    return (await this.calls.write(KVService.deleteRange, request, limits)).deleted > 0;
   }
 
   /** Deletes a range, and returns the number of keys. All keys are `{ prefix: "" }`. */
   async deleteAll(range: Range, limits?: Limits): Promise<number> {
     checkNamed(range);
     const request = keyRange(range, this.#namespace);
-    const checked = checkOptions(limits, CALLS.deleteAll, range);
-    return (await this.calls.write(KVService.deleteRange, request, checked)).deleted;
+    return (await this.calls.write(KVService.deleteRange, request, limits)).deleted;
   }
 
   /** Atomically runs `do` if all conditions hold, and `otherwise` if not. */
@@ -214,20 +169,14 @@ export class Keys {
     const Do extends readonly Step[] = [],
     const Otherwise extends readonly Step[] = [],
   >(transaction: Transaction<Do, Otherwise>, limits?: Limits): Promise<Outcome<Do, Otherwise>> {
-    checkObject(
-      "the transaction",
-      transaction,
-      TRANSACTION,
-      (...found) => namesBranch(...found) || asksFor(CALLS.transaction.effects)(...found),
-    );
-    const checked = checkOptions(limits, CALLS.transaction);
+    checkObject("the transaction", transaction, TRANSACTION);
     const { when = [], do: steps = [], otherwise = [] } = transaction;
     const request = {
       compare: when.flatMap((condition) => comparesOf(condition, this.#namespace)),
       success: steps.map((step) => requestOf(step, this.#namespace)),
       failure: otherwise.map((step) => requestOf(step, this.#namespace)),
     };
-    const answer = await this.calls.write(KVService.txn, request, checked);
+    const answer = await this.calls.write(KVService.txn, request, limits);
     const { succeeded, responses } = answer;
     const results = (succeeded ? steps : otherwise).map((step, at) =>
       resultOf(step, responses[at], this.#namespace.length),
@@ -244,18 +193,16 @@ export class Keys {
    */
   async transact<T>(work: (tx: Attempt) => T, options: Limits = {}): Promise<Awaited<T>> {
     check("the work", work, aFunction);
-    const limits = checkOptions(options, CALLS.transaction);
+    const limits = checkOptions(options);
     const begin = (): Attempt => new Attempt(this.calls, this.#namespace, limits);
     return await repeatedly(work, begin, limits);
   }
 
   /** Watches a key or a range. Leave the loop, or close the watch, to cancel it. */
   watch(keys: Key | Range, options: WatchOptions = {}): Watch {
-    const { after, previous, ...limits } = checkOptions(options, CALLS.watch, keys);
+    const { after, previous, ...limits } = checkOptions(options, WATCH);
     const request = {
-      ...(isKey(keys)
-        ? { key: this.#at(keys) }
-        : keyRange(withoutShared(keys, options, "after"), this.#namespace)),
+      ...(isKey(keys) ? { key: this.#at(keys) } : keyRange(keys, this.#namespace)),
       startRevision: after === undefined ? 0 : after + 1,
       prevKv: previous,
       // So that an idle watch can resume after a compaction.
@@ -271,7 +218,7 @@ export class Keys {
   lock(name: Key, options?: HoldOptions): Promise<Hold>;
   /**
    * Runs `work` under a lock, releases it, and returns the result.
-   * @throws {LostError} if the lock was lost before `work` finished
+   * @throws {LeaseLostError} if the lock was lost before `work` finished
    */
   lock<T>(name: Key, work: (lock: Hold) => T, options?: HoldOptions): Promise<Awaited<T>>;
   async lock<T>(
@@ -287,14 +234,7 @@ export class Keys {
 
   /** The leader election under the key prefix `name/`. */
   election(name: Key): Election {
-    rejectOptions(arguments[1], CALLS.election);
+    rejectOptions(arguments[1]);
     return new Election(this.calls, this.#at(name));
   }
-}
-
-/** One object may be both the range and the options, so that an option in the range has its effect. */
-function withoutShared<R extends Range, O>(range: R, options: O, name: keyof O & string): R {
-  const value = options?.[name];
-  const isShared = value !== undefined && isObject(range) && range[name] === value;
-  return isShared ? { ...range, [name]: undefined } : range;
 }

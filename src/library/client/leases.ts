@@ -2,10 +2,15 @@
 
 import { LeaseService } from "../../api/gen/etcdserverpb.ts";
 import { leaseRenewals } from "../../client/index.ts";
-import { aTtl, check, describe, isObject, warn } from "./arguments.ts";
+import { aTtl, check, checkOptions, describe, isObject } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
-import { ClosedError, LostError, NotFoundError, TimeoutError, UnavailableError } from "./errors.ts";
-import { checkOptions, READ } from "./options.ts";
+import {
+  ClosedError,
+  LeaseLostError,
+  NotFoundError,
+  TimeoutError,
+  UnavailableError,
+} from "./errors.ts";
 import { polledSignal } from "./polled-signal.ts";
 
 /** A grant that took longer than this share of the TTL is renewed before it is handed out. */
@@ -21,7 +26,7 @@ export class Lease implements AsyncDisposable {
   /** The granted TTL in seconds, which the server may have raised to its minimum. */
   readonly ttl: number;
   /**
-   * Aborts with a `LostError` when the lease is released, revoked, or not renewed within its TTL.
+   * Aborts with a `LeaseLostError` when the lease is released, revoked, or not renewed within its TTL.
    * Reading `aborted` checks the monotonic clock, so it is accurate in synchronous code too.
    */
   readonly signal: AbortSignal;
@@ -37,22 +42,21 @@ export class Lease implements AsyncDisposable {
     this.#expiresMs = expiresMs;
     this.signal = polledSignal(this.#end, () => {
       if (performance.now() < this.#expiresMs) return;
-      this.#end.abort(new LostError("the lease has ended: it was not renewed within its TTL"));
+      this.#end.abort(new LeaseLostError("the lease has ended: it was not renewed within its TTL"));
     });
     // The signal reports whatever stops the renewals.
     this.#renew().catch(() => {});
   }
 
   /** @internal */
-  static async grant(calls: Calls, seconds: number, options?: Limits): Promise<Lease> {
-    const ttl = check("the TTL", seconds, aTtl);
-    const limits = checkOptions(options, READ);
+  static async grant(calls: Calls, ttl: number, limits: Limits = {}): Promise<Lease> {
+    check("the TTL", ttl, aTtl);
     let sentMs = performance.now();
     // A retry may leave an unused lease behind, which expires.
     const { ID, TTL } = await calls.read(LeaseService.leaseGrant, { TTL: ttl }, limits);
     const ttlMs = TTL * 1000;
     if (performance.now() - sentMs > ttlMs * SLOW_GRANT_SHARE) {
-      const { signal, timeoutMs = calls.timeoutMs } = limits ?? {};
+      const { signal, timeoutMs = calls.timeoutMs } = limits;
       const untilMs = performance.now() + Math.min(ttlMs, timeoutMs);
       for await (const first of leaseRenewals(
         calls.client,
@@ -79,12 +83,13 @@ export class Lease implements AsyncDisposable {
     } catch (error) {
       cause = error;
     }
-    this.#end.abort(new LostError("the lease has ended", { cause }));
+    this.#end.abort(new LeaseLostError("the lease has ended", { cause }));
   }
 
   /** Revokes the lease, which deletes its keys. Succeeds if the lease is already gone. */
-  async release(limits?: Limits): Promise<void> {
-    if (!this.signal.aborted) this.#end.abort(new LostError("the lease was released"));
+  async release(limits: Limits = {}): Promise<void> {
+    checkOptions(limits);
+    if (!this.signal.aborted) this.#end.abort(new LeaseLostError("the lease was released"));
     try {
       await this.#calls.read(LeaseService.leaseRevoke, { ID: this.id }, limits);
     } catch (error) {
@@ -111,11 +116,5 @@ export function leaseIdOf(lease: unknown): bigint | undefined {
   if (lease === undefined || lease === null) return undefined;
   const id = isObject(lease) ? lease["id"] : lease;
   if (typeof id === "bigint") return id;
-  const problem = `a Lease or its bigint ID, not ${describe(lease)}`;
-  // As from `isTemporary && lease`, or from a lease that was passed on as JSON.
-  const isId =
-    isObject(lease) && (typeof id === "string" ? /^\d+$/.test(id) : Number.isSafeInteger(id));
-  if (lease && !isId) throw new TypeError(`\`lease\` must be ${problem}`);
-  warn(`\`lease\` should be ${problem}`);
-  return isId ? BigInt(String(id)) : undefined;
+  throw new TypeError(`\`lease\` must be a Lease or its bigint ID, not ${describe(lease)}`);
 }

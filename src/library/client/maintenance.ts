@@ -90,8 +90,8 @@ export class Maintenance {
 
   /** Discards the history before a revision. */
   async compact(revision: number, limits?: Limits): Promise<void> {
-    const request = { revision: check("the revision", revision, aCount) };
-    await this.#calls.write(KVService.compact, request, limits);
+    check("the revision", revision, aCount);
+    await this.#calls.write(KVService.compact, { revision }, limits);
   }
 
   /** Returns free space in a member's database to the file system. No timeout by default. */

@@ -11,7 +11,7 @@ import {
   type WatchedRange,
 } from "../../concurrency/key-queue.ts";
 import type { Calls } from "./calls.ts";
-import { CompactedError, isTransient, LostError } from "./errors.ts";
+import { CompactedError, isTransient, LeaseLostError } from "./errors.ts";
 import type { Lease } from "./leases.ts";
 import { watchAnswers } from "./watches.ts";
 
@@ -73,7 +73,7 @@ interface Candidate {
 /**
  * Joins the queue, and waits until all earlier keys are gone.
  * @param onWait called if there are earlier keys
- * @throws {LostError} if our key was deleted meanwhile
+ * @throws {LeaseLostError} if our key was deleted meanwhile
  */
 export async function enqueueAndWait(
   calls: Calls,
@@ -87,5 +87,5 @@ export async function enqueueAndWait(
   await untilFirst(keys, name, revision);
   const { kvs } = await keys.ask(KVService.range, { key });
   if (kvs[0]?.createRevision === revision) return { lease, key, revision };
-  throw new LostError("the key was deleted while it waited for the lock or election");
+  throw new LeaseLostError("the key was deleted while it waited for the lock or election");
 }

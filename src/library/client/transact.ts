@@ -10,22 +10,14 @@ import {
 import { KeyValue } from "../../api/gen/mvccpb.ts";
 import type { Init } from "../../api/message-codec.ts";
 import { within } from "../../client/index.ts";
-import { anything } from "./arguments.ts";
+import { anything, checkOptions, rejectOptions } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
 import { CompactedError, ConflictError } from "./errors.ts";
 import { type Lease, leaseIdOf } from "./leases.ts";
-import { type CallRules, checkOptions, rejectOptions } from "./options.ts";
 import { Entry, type Key, keyBytes, type Value, valueBytes } from "./values.ts";
 
 const ATTEMPTS_MAX = 100;
 const PAUSE_MS_MAX = 50;
-const GET: CallRules = { rules: {}, effects: ["namespace", "range", "revision"] };
-const PUT: CallRules = {
-  rules: { lease: anything },
-  effects: ["namespace", "condition", "expiry"],
-  number: "{ lease }",
-};
-const DELETE: CallRules = { rules: {}, effects: ["namespace", "range", "condition"] };
 
 /** One attempt of `transact`: reads from one revision, and buffers writes until the commit. */
 export class Attempt {
@@ -47,7 +39,7 @@ export class Attempt {
 
   /** Reads a key at the attempt's revision, or the attempt's own write to it. */
   async get(key: Key): Promise<Entry | undefined> {
-    rejectOptions(arguments[1], GET);
+    rejectOptions(arguments[1]);
     const name = nameOf(key);
     const step = this.#steps.get(name);
     if (step !== undefined) {
@@ -74,14 +66,13 @@ export class Attempt {
 
   /** Buffers a write of the value as it is now. */
   put(key: Key, value: Value, options: { readonly lease?: Lease | bigint | undefined } = {}): void {
-    const checked = checkOptions(options, PUT);
-    const lease = leaseIdOf(checked.lease);
+    const lease = leaseIdOf(checkOptions(options, { lease: anything }).lease);
     this.#buffer(key, { requestPut: { key: this.#at(key), value: valueBytes(value), lease } });
   }
 
   /** Buffers a deletion. */
   delete(key: Key): void {
-    rejectOptions(arguments[1], DELETE);
+    rejectOptions(arguments[1]);
     this.#buffer(key, { requestDeleteRange: { key: this.#at(key) } });
   }
 

@@ -8,10 +8,9 @@ import {
   type ResponseOp,
 } from "../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../api/message-codec.ts";
-import { aBoolean, aCount, anything, checkObject, converting, standsFor } from "./arguments.ts";
+import { aBoolean, aCount, anything, checkObject } from "./arguments.ts";
 import { type Lease, leaseIdOf } from "./leases.ts";
-import { asksFor } from "./options.ts";
-import { checkNamed, checkRange, keyRange, namesLimit, RANGE, type Range } from "./ranges.ts";
+import { checkNamed, keyRange, type Range } from "./ranges.ts";
 import { Entry, type Key, keyBytes, type Value, valueBytes } from "./values.ts";
 
 /** A comparison on one key. All of its properties must hold. */
@@ -71,24 +70,12 @@ const CONDITION = {
   is: anything,
   isNot: anything,
   exists: aBoolean,
-  revision: converting(aCount, (value) => (value === null ? { value: 0 } : undefined)),
+  revision: aCount,
 };
-/** An entry has most of these too, but a condition made from one compares its revision. */
-const misleadsCondition = standsFor({
-  is: ["equals"],
-  isNot: ["not"],
-  exists: [],
-  revision: ["version", "created", "lease", "value", "modRevision", "createRevision"],
-});
 
 /** @throws {TypeError} for a condition that says nothing: it would always hold */
 export function comparesOf(condition: Condition, namespace: Uint8Array): Init<Compare>[] {
-  const { is, isNot, exists, revision } = checkObject(
-    "a condition",
-    condition,
-    CONDITION,
-    (...found) => misleadsCondition(...found) || asksFor(["namespace", "range"])(...found),
-  );
+  const { is, isNot, exists, revision } = checkObject("a condition", condition, CONDITION);
   const key = Buffer.concat([namespace, keyBytes(condition.key)]);
   const { EQUAL, NOT_EQUAL } = CompareResult;
   const { CREATE, MOD, VALUE: target } = CompareTarget;
@@ -110,16 +97,14 @@ const STEP = { ...Object.fromEntries(VERBS.map((verb) => [verb, anything])), ...
 /** @throws {TypeError} for a step that does not say one thing */
 export function requestOf(step: Step, namespace: Uint8Array): Init<RequestOp> {
   const at = (key: Key): Uint8Array => Buffer.concat([namespace, keyBytes(key)]);
-  checkObject("a step", step, STEP, asksFor(["namespace", "condition", "expiry"], PUT));
+  checkObject("a step", step, STEP);
   const [verb, ...others] = VERBS.filter((name) => name in step);
   if (verb === undefined || others.length > 0) {
     throw new TypeError(`a step has one of ${VERBS.join(", ")}`);
   }
-  if (verb !== "put")
-    checkObject("a step", step, { [verb]: anything }, asksFor(["range", "bounds", "limit"]));
+  if (verb !== "put") checkObject("a step", step, { [verb]: anything });
   if ("get" in step) return { requestRange: { key: at(step.get) } };
-  if ("getAll" in step)
-    return { requestRange: keyRange(checkRange(step.getAll, RANGE, namesLimit), namespace) };
+  if ("getAll" in step) return { requestRange: keyRange(step.getAll, namespace) };
   if ("delete" in step) return { requestDeleteRange: { key: at(step.delete) } };
   if ("deleteAll" in step) {
     checkNamed(step.deleteAll);

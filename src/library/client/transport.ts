@@ -5,10 +5,10 @@ import {
   type ClientOptions,
   type GrpcOptions,
   grpcTransport,
+  parseEndpoint,
   SEND_BYTES_MAX_DEFAULT,
 } from "../../client/index.ts";
-import { advisory, anArray, check, checkProperties, isObject, rule, warn } from "./arguments.ts";
-import { asksFor } from "./options.ts";
+import { anArray, anything, checkObject, isObject, rule } from "./arguments.ts";
 
 /** How calls reach the cluster. Failover, retries and login are the same on both transports. */
 export interface TransportOptions {
@@ -18,11 +18,10 @@ export interface TransportOptions {
   readonly grpc?: GrpcOptions | undefined;
 }
 
-const aTransport = advisory(
-  rule('"grpc-js" or "builtin"', (value) =>
-    [undefined, "grpc-js", "builtin"].includes(value as string),
-  ),
-);
+export const TRANSPORT = {
+  transport: rule('"grpc-js" or "builtin"', (value) => value === "grpc-js" || value === "builtin"),
+  grpc: anything,
+};
 const GRPC = {
   channelOptions: rule("an object", isObject),
   credentials: rule("ChannelCredentials", (value) => isObject(value) && "_isSecure" in value),
@@ -56,16 +55,11 @@ export function transportOptions(
   others: OtherOptions,
 ): Pick<ClientOptions, "dialer" | "tls" | "sendBytesMax" | "ignoresProxy"> {
   const { endpoints, tls } = others;
-  check("`transport`", transport, aTransport);
-  checkProperties(
-    "`grpc`",
-    grpc,
-    GRPC,
-    (property, object) =>
-      others.tls === undefined &&
-      grpc?.credentials === undefined &&
-      (asksFor(["tls"])(property, object) || /^(?:tls|(?:channel)?cred)/i.test(property)),
-  );
+  const plain = endpoints.find((endpoint) => parseEndpoint(endpoint).security === "none");
+  if (tls !== undefined && plain !== undefined) {
+    throw new TypeError(`\`tls\` is given, but ${plain} is not encrypted: use https://`);
+  }
+  if (grpc !== undefined) checkObject("`grpc`", grpc, GRPC);
   if (transport === "builtin") {
     if (grpc === undefined) return {};
     throw new TypeError('`grpc` options need the transport "grpc-js"');
@@ -97,7 +91,7 @@ function channelSettings(
   { sendBytesMax, receiveBytesMax }: OtherOptions,
 ): Pick<ClientOptions, "sendBytesMax" | "ignoresProxy"> {
   for (const [name, remedy] of Object.entries(REPLACED)) {
-    if (channel[name] !== undefined) warn(`ignoring \`${name}\`: ${remedy}`);
+    if (channel[name] !== undefined) throw new TypeError(`remove \`${name}\`: ${remedy}`);
   }
   const proxy = channel["grpc.enable_http_proxy"] === 0 ? { ignoresProxy: true } : {};
   const length = channel["grpc.max_send_message_length"] ?? 0;
@@ -106,6 +100,7 @@ function channelSettings(
   if (bytesMax <= (sendBytesMax || SEND_BYTES_MAX_DEFAULT)) return proxy;
   if (!sendBytesMax && bytesMax <= (receiveBytesMax || Infinity))
     return { ...proxy, sendBytesMax: bytesMax };
-  warn("ignoring `grpc.max_send_message_length`: set `sendBytesMax`, at most to `receiveBytesMax`");
-  return proxy;
+  throw new TypeError(
+    "`grpc.max_send_message_length` is above `sendBytesMax` or `receiveBytesMax`",
+  );
 }

@@ -3,7 +3,7 @@
 import { isUtf8 } from "node:buffer";
 import { types } from "node:util";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
-import { describe, warn } from "./arguments.ts";
+import { describe } from "./arguments.ts";
 
 /** A key: a string, stored as UTF-8, or bytes. */
 export type Key = string | Uint8Array;
@@ -32,11 +32,6 @@ export function valueBytes(value: Value): Uint8Array {
   if (json === undefined) throw notStorable(value);
   if (json.includes("{}")) {
     JSON.stringify(value, (_name, part: unknown) => {
-      if (types.isNativeError(part) && Object.keys(part).length === 0) {
-        if (part === value) throw notStorable(part);
-        // The rest of the value is still worth storing, on a program's error path above all.
-        warn("an Error within a value is stored as {}: store its `message`");
-      }
       if (OPAQUE.some((is) => is(part))) throw notStorable(part);
       return part;
     });
@@ -51,6 +46,7 @@ const OPAQUE: readonly ((value: unknown) => boolean)[] = [
   types.isSet,
   types.isPromise,
   types.isRegExp,
+  (value) => types.isNativeError(value) && Object.keys(value).length === 0,
 ];
 
 function notStorable(value: unknown): TypeError {

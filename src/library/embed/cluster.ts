@@ -186,16 +186,6 @@ export class ClusterMember {
     });
   }
 
-  /** The same as `isolate`. */
-  cutOff(): Promise<void> {
-    return this.isolate();
-  }
-
-  /** The same as `heal`. */
-  bringBack(): Promise<void> {
-    return this.heal();
-  }
-
   /** Restarts the member if it was stopped, and ends its partition if it was isolated. */
   async heal(): Promise<void> {
     this.isCutOff = false;

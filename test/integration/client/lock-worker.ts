@@ -3,7 +3,7 @@
 // A process that takes one lock again and again, and reports each critical section to its parent.
 
 import { setTimeout as pause } from "node:timers/promises";
-import { Etcd, EtcdError, type Hold, LostError } from "../../../src/library/client.ts";
+import { Etcd, EtcdError, type Hold, LeaseLostError } from "../../../src/library/client.ts";
 
 /** Times are of the machine's monotonic clock, which all processes share. */
 export interface Section {
@@ -56,7 +56,7 @@ for (;;) {
       : etcd.lock("job", work, { ttl: TTL });
   await running.catch((error: unknown) => {
     if (!(error instanceof EtcdError)) throw error;
-    if (section !== undefined && error instanceof LostError) section.outcome = "lost";
+    if (section !== undefined && error instanceof LeaseLostError) section.outcome = "lost";
   });
   if (section !== undefined) process.send?.(section);
   section = undefined;

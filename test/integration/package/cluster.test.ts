@@ -25,7 +25,7 @@ test("a program goes on while members are cut off, stop and come back", async ()
   await second.stop();
   expect(await cluster.leader()).not.toBe(second);
   await etcd.put("count", 4);
-  await second.bringBack();
+  await second.heal();
   const counts: unknown[] = [];
   for await (const change of watch) if (counts.push(change.json()) === 4) break;
   expect(counts).toEqual([1, 2, 3, 4]);

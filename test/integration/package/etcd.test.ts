@@ -11,8 +11,8 @@ import {
   ClosedError,
   CompactedError,
   Etcd,
+  LeaseLostError,
   LoginError,
-  LostError,
   NotFoundError,
   PermissionError,
   TimeoutError,
@@ -217,7 +217,7 @@ describe.each(transports)("on $transport", ({ transport }) => {
       const { LeaseService } = await import("../../../src/library/client.ts");
       await etcd.client.call(LeaseService.leaseRevoke, { ID: other.id });
       await once(other.signal, "abort");
-      expect(other.signal.reason).toBeInstanceOf(LostError);
+      expect(other.signal.reason).toBeInstanceOf(LeaseLostError);
       await lease.release();
       expect(await etcd.get("here")).toBeUndefined();
       await expect(etcd.put("here", "", { lease })).rejects.toThrow(NotFoundError);
@@ -264,7 +264,7 @@ describe.each(transports)("on $transport", ({ transport }) => {
         expect(await etcd.deleteAll({ prefix: "job/" })).toBe(1);
         if (!signal.aborted) await once(signal, "abort");
       });
-      await expect(lost).rejects.toThrow(LostError);
+      await expect(lost).rejects.toThrow(LeaseLostError);
       await using lock = await etcd.lock("job");
       expect(lock.signal.aborted).toBe(false);
     });
@@ -298,7 +298,7 @@ describe.each(transports)("on $transport", ({ transport }) => {
       await ann.release();
       expect(await bob).toBe("bob, at home");
       expect(leaders).toEqual(["ann", "bob", "bob, at home"]);
-      await expect(ann.proclaim("ann")).rejects.toThrow(LostError);
+      await expect(ann.proclaim("ann")).rejects.toThrow(LeaseLostError);
       expect(await election.leader()).toBeUndefined();
     });
   });

@@ -8,7 +8,6 @@ import {
   GrpcCode,
   LeaseLostError,
   LeaseService,
-  LostError,
   RpcError,
   TimeoutError,
 } from "../../../src/library/client.ts";
@@ -71,7 +70,9 @@ describe.each(transports)("on $transport", ({ transport }) => {
     await expect(locked).rejects.toThrow(LeaseLostError);
     expect(seen).toEqual([false, true]);
     await using lease = await etcd.lease(10);
-    expect(() => afterBlocking(10_000, () => lease.signal.throwIfAborted())).toThrow(LostError);
+    expect(() => afterBlocking(10_000, () => lease.signal.throwIfAborted())).toThrow(
+      LeaseLostError,
+    );
   });
 
   test("a step of the wall clock does not end a lock", async () => {
@@ -89,7 +90,7 @@ describe.each(transports)("on $transport", ({ transport }) => {
     const aborted = once(lock.signal, "abort");
     await etcd.deleteAll({ prefix: "deleted/" });
     await aborted;
-    expect(lock.signal.reason).toBeInstanceOf(LostError);
+    expect(lock.signal.reason).toBeInstanceOf(LeaseLostError);
   });
 
   test("a deleted key is reported at the end of the work, even if its event is late", async () => {
@@ -99,7 +100,7 @@ describe.each(transports)("on $transport", ({ transport }) => {
       path.endsWith("/Watch") ? new Promise(() => {}) : open(path, options),
     );
     const locked = holder.lock("late", () => etcd.deleteAll({ prefix: "late/" }));
-    await expect(locked).rejects.toThrow(LostError);
+    await expect(locked).rejects.toThrow(LeaseLostError);
   });
 
   test("a rejected watch does not lose a lock; a deleted key does, and ends the lease", async () => {
@@ -118,7 +119,7 @@ describe.each(transports)("on $transport", ({ transport }) => {
     await etcd.deleteAll({ prefix: "rejected/" });
     const lease = () => etcd.client.call(LeaseService.leaseTimeToLive, { ID: entry?.lease });
     await expect.poll(lease).toMatchObject({ TTL: -1 });
-    expect(lock.signal.reason).toBeInstanceOf(LostError);
+    expect(lock.signal.reason).toBeInstanceOf(LeaseLostError);
   });
 
   test("a timeout of 0 takes a free lock, and leaves the queue of a held one", async () => {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { type Attempt, Etcd, FullError, QuotaExceededError } from "../../../src/library/client.ts";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { type Attempt, Client, Etcd } from "../../../src/library/client.ts";
 import { type RunningEtcd, startCluster, startEtcd } from "../../../src/library/embed.ts";
 
 let server: RunningEtcd;
@@ -19,13 +19,14 @@ afterAll(async () => {
 /** What a JavaScript program can pass. */
 const js = (value: unknown): never => value as never;
 const PEM = "-----BEGIN CERTIFICATE-----";
+const channel = (channelOptions: object) => ({ grpc: { channelOptions: js(channelOptions) } });
 
 test.each<[string, () => unknown]>([
   ["not a string", () => etcd.getAll(js("app/"))],
   ["not a string", () => etcd.count(js("app/"))],
   ["not Array", () => etcd.watch(js(["a", "b"]))],
   ["not Buffer", () => etcd.entries(js(Buffer.from("a"))).next()],
-  ["`prefx`", () => etcd.getAll(js({ prefx: "a" }))],
+  ["`prefx` in the range; did you mean `prefix`?", () => etcd.getAll(js({ prefx: "a" }))],
   ["`revision`", () => etcd.getAll(js({ prefix: "a", revision: 1 }))],
   ["`limit`", () => etcd.deleteAll(js({ prefix: "a", limit: 1 }))],
   ["`form`", () => etcd.deleteAll(js({ prefix: "a", form: "ab" }))],
@@ -68,6 +69,35 @@ test.each<[string, () => unknown]>([
   ["endpoints must be", () => new Etcd(js({ hosts: "a:1" }))],
   ["`await` is missing", () => new Etcd(js(Promise.resolve(server)))],
   ["need the transport", () => new Etcd(server, { transport: "builtin", grpc: {} })],
+  [
+    "`suffix` in the range; expected prefix, from, to",
+    () => etcd.deleteAll(js({ prefix: "a", suffix: ".tmp" })),
+  ],
+  ["`to` is undefined", () => etcd.deleteAll({ from: "a", to: undefined })],
+  [
+    "`from` is undefined",
+    () => etcd.transaction({ do: [{ deleteAll: { prefix: "a", from: undefined } }] }),
+  ],
+  ["`to` is undefined", () => etcd.auth.allow("r", "read", { from: "a", to: undefined })],
+  ["name a prefix", () => etcd.deleteAll({})],
+  ["with lease, timeoutMs, signal, not 30", () => etcd.put("a", 1, js(30))],
+  ["`onlyIfAbsent`", () => etcd.put("a", 1, js({ onlyIfAbsent: true }))],
+  ["did you mean `timeoutMs`?", () => etcd.lock("l", js({ timeout: 0 }))],
+  ["`timeoutMs` must be", () => etcd.put("a", 1, js({ timeoutMs: "30000" }))],
+  ["bigint ID, not false", () => etcd.put("a", 1, js({ lease: false }))],
+  ["not Error", () => etcd.put("a", { error: new Error("lost") })],
+  ["the TTL must be", () => etcd.lease(js("30"))],
+  ["not undefined", () => new Etcd(undefined)],
+  ["needs a `user`", () => new Etcd(server, { password: "secret" })],
+  ["`ca` in `tls`", () => new Etcd("a:1", js({ tls: { ca: PEM } }))],
+  ["content of a PEM file", () => new Etcd("a:1", { tls: { authorities: "ca.crt" } })],
+  ["both `certificate` and `key`", () => new Etcd("a:1", { tls: { certificate: PEM } })],
+  ["http://b:1 is not encrypted", () => new Etcd("https://a:1,http://b:1", { tls: {} })],
+  ["not encrypted", () => new Client({ endpoints: ["http://a:1"], tls: {} })],
+  ["did you mean `endpoints`?", () => new Client(js({ endpoint: ["a:1"] }))],
+  ["`transport` must be", () => new Etcd(server, js({ transport: "grpc" }))],
+  ["`creds` in `grpc`", () => new Etcd(server, js({ grpc: { creds: {} } }))],
+  ["silenceTimeoutMs", () => new Etcd(server, channel({ "grpc.max_reconnect_backoff_ms": 9 }))],
   ["`dataDir`", () => startEtcd(js({ dataDir: "data" }))],
   ["positive integer", () => startCluster(js({ size: 3 }))],
 ])("is a TypeError and writes nothing (%#): %s", async (text, misuse) => {
@@ -80,103 +110,52 @@ test.each<[string, () => unknown]>([
   expect((await etcd.getAll()).revision).toBe(revision);
 });
 
-const NAMESPACE = [{ namespace: "n/" }, { key_prefix: "n/" }];
-const CONDITIONAL = [{ revision: 0 }, { exists: false }, { ifVersion: 1 }, { dryRun: true }];
-const EXPIRING = [{ ttl: 5 }, { leaseId: 7n }, { expiresIn: 5 }];
-const WRITE = [...CONDITIONAL, ...EXPIRING];
-const NUMBERS = ["3"];
-const NARROWER = [{ prefix: "b" }, { to: "b" }];
-const WAIT = [
-  ...NAMESPACE,
-  ...NUMBERS,
-  { timeout: 0 },
-  { wait: false },
-  { timeoutMS: 0 },
-  { lease: 7n },
-];
 const work = (): void => {};
 const all = { prefix: "a" };
 const endpoint = (): string => server.clientUrls[0] ?? "";
 
-/** Each method with the options whose effect it would lose. All but the last three reject a bigint. */
-const METHODS: Record<string, [(options: never) => unknown, unknown[]]> = {
-  put: [
-    (o) => etcd.put("a", 1, o),
-    [...NAMESPACE, ...WRITE, ...NUMBERS, { laese: 7n }, new Date()],
-  ],
-  get: [(o) => etcd.get("a", o), [...NAMESPACE, ...NUMBERS, { rev: 1 }, { recursive: true }]],
-  getAll: [(o) => etcd.getAll(all, o), [...NAMESPACE, ...NUMBERS, ...NARROWER, { limit: 1 }]],
-  entries: [(o) => etcd.entries(all, o).next(), [...NAMESPACE, ...NUMBERS, ...NARROWER]],
-  count: [(o) => etcd.count(all, o), [...NAMESPACE, ...NUMBERS, ...NARROWER]],
-  delete: [(o) => etcd.delete("a", o), [...NAMESPACE, ...NUMBERS, ...CONDITIONAL]],
-  deleteAll: [
-    (o) => etcd.deleteAll(all, o),
-    [...NAMESPACE, ...CONDITIONAL, ...NARROWER, { limit: 1 }],
-  ],
-  transaction: [
-    (o) => etcd.transaction({ do: [{ put: "a", value: 1 }] }, o),
-    [...NAMESPACE, ...WRITE],
-  ],
-  transact: [(o) => etcd.transact((tx) => tx.put("a", 1), o), [...NAMESPACE, ...WRITE]],
-  "tx.put": [(o) => etcd.transact((tx) => tx.put("a", 1, o)), [...WRITE, ...NUMBERS]],
-  watch: [
-    (o) => etcd.watch("a", o).close(),
-    [...NAMESPACE, ...NUMBERS, { start_revision: 1 }, { noPut: true }],
-  ],
-  lock: [(o) => etcd.lock("l", work, o), WAIT],
-  campaign: [(o) => etcd.election("e").campaign("v", work, o), WAIT],
-  leader: [(o) => etcd.election("e").leader(o), []],
-  observe: [
-    (o) =>
-      etcd
-        .election("e")
-        .observe(js(typeof o === "bigint" ? o : { signal: AbortSignal.abort() }))
-        .next(),
-    [],
-  ],
-  lease: [(o) => etcd.lease(5, o).then((lease) => lease.release()), []],
-  enable: [(o) => etcd.auth.enable(o), WRITE],
-  disable: [(o) => etcd.auth.disable(o), WRITE],
-  addUser: [(o) => etcd.auth.addUser("u", {}, o), WRITE],
-  removeUser: [(o) => etcd.auth.removeUser("none", o), WRITE],
-  setPassword: [(o) => etcd.auth.setPassword("none", "p", o), WRITE],
-  users: [(o) => etcd.auth.users(o), []],
-  rolesOf: [(o) => etcd.auth.rolesOf("u", o), []],
-  grant: [(o) => etcd.auth.grant("u", "r", o), WRITE],
-  revoke: [(o) => etcd.auth.revoke("u", "r", o), WRITE],
-  addRole: [(o) => etcd.auth.addRole("r", o), WRITE],
-  removeRole: [(o) => etcd.auth.removeRole("r", o), WRITE],
-  roles: [(o) => etcd.auth.roles(o), []],
-  allow: [(o) => etcd.auth.allow("r", "read", "a", o), [...WRITE, ...NAMESPACE, { prefix: true }]],
-  forbid: [(o) => etcd.auth.forbid("r", "a", o), [...WRITE, ...NAMESPACE, { prefix: true }]],
-  members: [(o) => etcd.maintenance.members(o), []],
-  status: [(o) => etcd.maintenance.status(endpoint(), o), []],
-  compact: [(o) => etcd.maintenance.compact(1, o), CONDITIONAL],
-  defragment: [(o) => etcd.maintenance.defragment(endpoint(), o), CONDITIONAL],
-  snapshot: [
-    async (o) => {
-      for await (const _ of etcd.maintenance.snapshot(o));
-    },
-    [],
-  ],
-  constructor: [
-    (o) => new Etcd("a:1", o).close(),
-    [
-      ...NAMESPACE,
-      { prefix: "n/" },
-      { credentials: {} },
-      { ssl: true },
-      { tsl: {} },
-      { tls: { ca: "ca.crt" } },
-      { tls: { cacert: PEM } },
-      { grpc: { creds: {} } },
-    ],
-  ] as [(options: never) => unknown, unknown[]],
-  election: [(o) => Reflect.apply(etcd.election, etcd, ["e", o]), NAMESPACE],
-  "tx.get": [(o) => etcd.transact((tx) => Reflect.apply(tx.get, tx, ["a", o])), [{ revision: 1 }]],
-  "tx.delete": [(o) => etcd.transact((tx) => Reflect.apply(tx.delete, tx, ["a", o])), CONDITIONAL],
+/** Each method, called with valid arguments and these options. */
+const METHODS: Record<string, (options: never) => unknown> = {
+  put: (o) => etcd.put("a", 1, o),
+  get: (o) => etcd.get("a", o),
+  getAll: (o) => etcd.getAll(all, o),
+  entries: (o) => etcd.entries(all, o).next(),
+  count: (o) => etcd.count(all, o),
+  delete: (o) => etcd.delete("a", o),
+  deleteAll: (o) => etcd.deleteAll(all, o),
+  transaction: (o) => etcd.transaction({ do: [{ put: "a", value: 1 }] }, o),
+  transact: (o) => etcd.transact((tx) => tx.put("a", 1), o),
+  "tx.put": (o) => etcd.transact((tx) => tx.put("a", 1, o)),
+  "tx.get": (o) => etcd.transact((tx) => Reflect.apply(tx.get, tx, ["a", o])),
+  "tx.delete": (o) => etcd.transact((tx) => Reflect.apply(tx.delete, tx, ["a", o])),
+  watch: (o) => etcd.watch("a", o).close(),
+  lock: (o) => etcd.lock("l", work, o),
+  election: (o) => Reflect.apply(etcd.election, etcd, ["e", o]),
+  campaign: (o) => etcd.election("e").campaign("v", work, o),
+  leader: (o) => etcd.election("e").leader(o),
+  observe: (o) => etcd.election("e").observe(o).next(),
+  lease: (o) => etcd.lease(5, o),
+  enable: (o) => etcd.auth.enable(o),
+  disable: (o) => etcd.auth.disable(o),
+  addUser: (o) => etcd.auth.addUser("u", {}, o),
+  removeUser: (o) => etcd.auth.removeUser("none", o),
+  setPassword: (o) => etcd.auth.setPassword("none", "p", o),
+  users: (o) => etcd.auth.users(o),
+  rolesOf: (o) => etcd.auth.rolesOf("u", o),
+  grant: (o) => etcd.auth.grant("u", "r", o),
+  revoke: (o) => etcd.auth.revoke("u", "r", o),
+  addRole: (o) => etcd.auth.addRole("r", o),
+  removeRole: (o) => etcd.auth.removeRole("r", o),
+  roles: (o) => etcd.auth.roles(o),
+  allow: (o) => etcd.auth.allow("r", "read", "a", o),
+  forbid: (o) => etcd.auth.forbid("r", "a", o),
+  members: (o) => etcd.maintenance.members(o),
+  status: (o) => etcd.maintenance.status(endpoint(), o),
+  compact: (o) => etcd.maintenance.compact(1, o),
+  defragment: (o) => etcd.maintenance.defragment(endpoint(), o),
+  snapshot: (o) => etcd.maintenance.snapshot(o).next(),
+  constructor: (o: never) => new Etcd("a:1", o),
 };
-const WITHOUT_OPTIONS = ["election", "tx.get", "tx.delete"];
 
 test("the table has every method", () => {
   const objects = [
@@ -191,70 +170,19 @@ test("the table has every method", () => {
 });
 
 test.each(Object.entries(METHODS))(
-  "%s rejects the options whose effect it would lose",
-  async (name, [call, wrong]) => {
-    vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => void vi.restoreAllMocks());
-    const isRejected = async (options: unknown): Promise<boolean> =>
-      (async () => call(js(options)))().then(
-        () => false,
-        (error) => error instanceof TypeError,
-      );
+  "%s rejects unknown options and other types",
+  async (_, call) => {
     const { revision } = await etcd.getAll();
-    const accepted: unknown[] = [];
-    for (const options of WITHOUT_OPTIONS.includes(name) ? wrong : [...wrong, 7n])
-      if (!(await isRejected(options))) accepted.push(options);
-    expect([accepted, (await etcd.getAll()).revision]).toEqual([[], revision]);
-    expect(await isRejected({ comment: "x", namespace: "", ttl: undefined, rev: null })).toBe(
-      false,
-    );
+    for (const options of [{ comment: "x" }, 30, 7n, "3", new Date(), AbortSignal.abort()]) {
+      await expect((async () => call(js(options)))()).rejects.toThrow(TypeError);
+    }
+    expect((await etcd.getAll()).revision).toBe(revision);
   },
 );
 
-test("methods work as callbacks of map, and with options that they share", async () => {
-  vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  onTestFinished(() => void vi.restoreAllMocks());
-  const keys = ["m/1", "m/2"];
-  await using lease = await etcd.lease(30);
-  const shared = js({ lease, prefix: "m/", timeout: 5000 });
-  for (const key of keys) await etcd.put(key, key, shared);
-  const entries = await Promise.all(keys.map(js(etcd.get.bind(etcd))));
-  expect(entries).toMatchObject(keys.map((text) => ({ text })));
-  expect(await etcd.count(shared, shared)).toBe(2);
-  expect(await Promise.all(Array.from(keys, js(etcd.get.bind(etcd))))).toEqual(entries);
-  // Two concurrent `Array.fromAsync` pass these indexes.
-  for (const at of [0, 0, 1, 1]) expect(await etcd.get(js(keys[at]), js(at))).toEqual(entries[at]);
-  expect(await Promise.all(keys.map(js(etcd.delete.bind(etcd))))).toEqual([true, true]);
-});
-
-const channel = (channelOptions: object) => ({ grpc: { channelOptions: js(channelOptions) } });
-
-test.each<[string, () => unknown]>([
-  ["ignoring `hosts`, `username`", () => new Etcd(server, js({ hosts: [], username: "ann" }))],
-  ["needs a `user`", () => new Etcd(server, { password: "secret" })],
-  ["ignoring `ca`", () => new Etcd("a:1", js({ tls: { ca: PEM, authorities: PEM } }))],
-  ["named `authorities`", () => new Etcd("a:1", js({ tls: { ca: PEM } }))],
-  ["ignoring `ssl`", () => new Etcd("https://a:1", js({ ssl: true }))],
-  ["content of a PEM file", () => new Etcd("a:1", { tls: { authorities: "ca.crt" } })],
-  ["both `certificate` and `key`", () => new Etcd("a:1", { tls: { certificate: PEM } })],
-  ["not encrypted", () => new Etcd("http://a:1", { tls: { authorities: PEM } })],
-  ["`transport` should be", () => new Etcd(server, js({ transport: "grpc" }))],
-  ["silenceTimeoutMs", () => new Etcd(server, channel({ "grpc.max_reconnect_backoff_ms": 9 }))],
-  ["`timeoutMs` should be", () => etcd.put("a", 1, js({ timeoutMs: "30000" }))],
-  ["with lease, timeoutMs, signal, not a number", () => etcd.put("a", 1, js(30))],
-  ["ignoring `version`", () => etcd.put("a", 1, js({ version: "1.2.0" }))],
-  ["ignoring `token`", () => etcd.lock("l", (lock) => etcd.put("a", 1, lock))],
-  ["ignoring `limit`", () => etcd.count(js({ prefix: "a", limit: 1 }))],
-  ["ignoring `label`", () => etcd.deleteAll(js({ prefix: "a", label: "all" }))],
-  ["`lease` should be", () => etcd.put("a", 1, js({ lease: false }))],
-  ["the TTL should be", async () => (await etcd.lease(js("30"))).release()],
-  ["stored as {}", () => etcd.put("a", { error: new Error("lost") })],
-])("works, with one warning (%#): %s", async (text, call) => {
-  const warning = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  onTestFinished(() => warning.mockRestore());
-  await call();
-  await call();
-  expect(warning.mock.calls.map(([message]) => message)).toEqual([expect.stringContaining(text)]);
+test("a property that is undefined is absent", async () => {
+  await etcd.put("a", 1, js({ lease: undefined, ttl: undefined }));
+  expect(await etcd.count({ prefix: "a", to: undefined })).toBe(1);
 });
 
 test("a signal of null is no signal", async () => {
@@ -322,10 +250,6 @@ test("requests may be as large as the server allows", async () => {
   await using unlimited = new Etcd(server, { ...options, timeoutMs: 30_000 });
   await unlimited.put("large", value);
   expect(await large.delete("large")).toBe(true);
-});
-
-test("the two names of an error are one class", () => {
-  expect(QuotaExceededError).toBe(FullError);
 });
 
 test.each([null, ""])("the user %j is none", async (none) => {

@@ -47,15 +47,6 @@ describe.each(transports)("on $transport", ({ transport }) => {
     );
   });
 
-  test("Node's option `ca` counts as `authorities`", async () => {
-    const { flags, tls } = await mutualTls("app");
-    await using server = await startEtcd({ flags });
-    const { authorities, ...pair } = tls;
-    const given = { ...pair, ca: [authorities] };
-    await using etcd = new Etcd(server, { transport, tls: given, timeoutMs: 30_000 });
-    expect(await etcd.put("k", "v")).toBe(2);
-  });
-
   test("HTTPS_PROXY is used", async () => {
     await using server = await startEtcd();
     const asked: unknown[] = [];
