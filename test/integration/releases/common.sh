@@ -37,12 +37,18 @@ prints() {
   [[ $output =~ ^$pattern$ ]] || { echo "$* printed: $output" >&2; return 1; }
 }
 
-# restore FILE [flags]: replaces the data of n1, as a cluster of its own.
-restore() {
-  rm -rf n1
-  etcdx util snapshot restore "$@" --data-dir n1 --name n1 --initial-cluster "n1=$PEER_1" \
-    --initial-advertise-peer-urls "$PEER_1"
+revision() { ctl get - -w json | grep -o '"revision":[0-9]*' | cut -d : -f 2; }
+
+# change NAME: puts, an overwrite, a leased key and a delete.
+change() {
+  for i in 1 2 3; do ctl put "$1/$i" "$(printf "%0$((i * i * 200))d" "$i")" >/dev/null; done
+  ctl put shared "$1" >/dev/null
+  ctl put "$1/leased" v --lease "$(ctl lease grant 1000000 | cut -d ' ' -f 2)" >/dev/null
+  ctl del "$1/2" >/dev/null
 }
+
+# expect NAME: saves all keys as expected/NAME-REVISION.
+expect() { ctl get --prefix "" -w json >"expected/$1-$(revision)"; }
 
 # observe [flags]: starts an observer of n1 at PEER_2 and CLIENT_2, and sets PID.
 observe() {

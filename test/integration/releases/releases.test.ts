@@ -1,28 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Each directory here has scripts and programs that worked with the release of that version. They must
-// keep working, and are not edited. `RELEASE=DIR` runs them against another built checkout.
+// The promises about earlier releases that need several processes, and are therefore scripts.
 
 import { execFile } from "node:child_process";
-import { copyFileSync, mkdirSync, readdirSync, symlinkSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test, vi } from "vitest";
 import { freePort } from "../../support/harness/free-port.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
-import { isThorough } from "../../support/harness/thorough.ts";
+import { releasesIn } from "./fixtures.ts";
 
 const HERE = import.meta.dirname;
-const ROOT = process.env["RELEASE"] ?? join(HERE, "../../..");
+const ROOT = join(HERE, "../../..");
 /** A script starts over a hundred processes, one after another. */
 const TIMEOUT_MS = 400_000;
 vi.setConfig({ testTimeout: TIMEOUT_MS + 10_000 });
-
-function filesOf(extension: string): string[] {
-  const all = readdirSync(HERE, { recursive: true, encoding: "utf8" });
-  return all.filter((path) => dirname(path) !== "." && path.endsWith(extension));
-}
 
 async function run(program: string, words: readonly string[], cwd: string): Promise<void> {
   const PATH = [join(ROOT, "bin"), dirname(process.execPath), process.env["PATH"]].join(delimiter);
@@ -38,38 +32,24 @@ function runScript(file: string, argument = ""): Promise<void> {
   return run("bash", ["-c", '. "$1"; . "$2" "$3"', "-", ...scripts, argument], tempDir());
 }
 
-test("every release has its scripts", () => {
-  expect(new Set(filesOf(".sh").map(dirname))).toEqual(
-    new Set([
-      "0.1.0-1",
-      "0.1.0-2",
-      "0.1.0-3",
-      "0.2.0",
-      "0.3.0",
-      "0.4.0",
-      "0.5.0",
-      "0.6.0",
-      "0.7.0",
-      "0.8.0",
-      "0.9.0",
-    ]),
-  );
+test.each([
+  ["stores", "0.1.0-1"],
+  ["backups", "0.1.0-3"],
+  ["observers", "0.8.0"],
+  ["recorders", "0.10.0"],
+])("%s/ has every release from %s on", (kind, first) => {
+  const page = readFileSync(join(ROOT, "docs/dev/releasing.md"), "utf8");
+  const released: string[] = page.match(/(?<=^\| )\d[\d.-]+(?= \| `)/gm) ?? [];
+  const expected = released.includes(first) ? released.slice(released.indexOf(first)) : [first];
+  expect(releasesIn(kind)).toEqual(expect.arrayContaining(expected));
 });
 
-test.each(filesOf(".mjs"))("the program %s works", async (file) => {
-  const directory = tempDir();
-  mkdirSync(join(directory, "node_modules"));
-  symlinkSync(ROOT, join(directory, "node_modules", "etcdx"));
-  copyFileSync(join(HERE, file), join(directory, "program.mjs"));
-  await run(process.execPath, ["program.mjs"], directory);
-});
+test.each(releasesIn("observers"))("the observer of %s resumes whole", (release) =>
+  runScript("stored-observer.sh", join(HERE, "observers", `${release}.tar.gz`)),
+);
 
-test
-  .runIf(orLeftOut(isThorough, "THOROUGH=1 runs the scripts of earlier releases"))
-  .each(filesOf(".sh"))("the script %s works", (file) => runScript(file));
-
-test.each(readdirSync(join(HERE, "observers")))("the observer in %s resumes whole", (file) =>
-  runScript("stored-observer.sh", join(HERE, "observers", file)),
+test.each(releasesIn("recorders"))("the killed `etcdx backup` of %s resumes whole", (release) =>
+  runScript("stored-recorder.sh", join(HERE, "recorders", `${release}.tar.gz`)),
 );
 
 test.runIf(
