@@ -45,6 +45,7 @@ export {
   overlapsAmong,
   tipsOf,
 } from "./evidence.ts";
+export { mayHaveSeveralLogs, recordedTimeline, withSuperseded } from "./old-backups.ts";
 export {
   type AuthState,
   compactionRequest,
@@ -80,11 +81,9 @@ export {
   highestTimeline,
   isTimelineId,
   nextTimeline,
-  supersededTimeline,
   TIMELINE_PATTERN,
   type TimelineId,
   timelineId,
-  withSuperseded,
 } from "./timeline-id.ts";
 export { CAUSES, type Origin, type TimelineSpan, TimelineSpans } from "./timeline-spans.ts";
 export {

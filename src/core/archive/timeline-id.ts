@@ -3,8 +3,8 @@
 import { crc32c } from "../../base/crc32c.ts";
 
 /**
- * Identifies one Raft log: `CLUSTER.GENERATION.TAG`. The logs of earlier releases have only the
- * cluster ID, which counts as generation 0.
+ * Identifies one Raft log: `CLUSTER.GENERATION.TAG`. A cluster ID alone counts as generation 0: see
+ * `old-backups.ts`.
  */
 export type TimelineId = string;
 
@@ -55,28 +55,4 @@ export function isForkOf(timeline: TimelineId, ancestor: TimelineId): boolean {
 /** The ID on which the members of one cluster converge. */
 export function highestTimeline(timelines: readonly TimelineId[]): TimelineId | undefined {
   return timelines.toSorted((a, b) => generationOf(a) - generationOf(b) || (a < b ? -1 : 1)).at(-1);
-}
-
-/** 0.2.0 marked the backups of an earlier log with the same cluster ID by the time of its detection. */
-export function supersededTimeline(clusterId: bigint, supersededMs: number): TimelineId {
-  return timelineId(clusterId, 0, supersededMs);
-}
-
-/** Assigns the segments that were written before such a detection to the superseded timeline. */
-export function withSuperseded<
-  S extends { readonly timeline: TimelineId; readonly unixMs: number },
->(segments: readonly S[], ofBackups: readonly TimelineId[]): readonly S[] {
-  const superseded = [...new Set(ofBackups)]
-    .map((timeline) => ({ timeline, parts: timeline.split(".") }))
-    .filter(({ parts }) => parts[1] === "0")
-    .map(({ timeline, parts: [of, , tag = ""] }) => ({
-      timeline,
-      of,
-      ms: Number.parseInt(tag, 16),
-    }))
-    .sort((a, b) => a.ms - b.ms);
-  return segments.map((segment) => {
-    const found = superseded.find(({ of, ms }) => of === segment.timeline && segment.unixMs <= ms);
-    return found === undefined ? segment : { ...segment, timeline: found.timeline };
-  });
 }

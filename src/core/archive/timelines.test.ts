@@ -8,12 +8,11 @@ import {
   nextTimeline,
   type Origin,
   prunableFromMs,
-  supersededTimeline,
   type Target,
   TimelineSpans,
   timelinesFor,
-  withSuperseded,
 } from "./index.ts";
+import { recordedTimeline, withSuperseded } from "./old-backups.ts";
 
 const BUMP = 1_000_000_000;
 const DAY = 86_400;
@@ -286,7 +285,7 @@ test("members converge on the same ID after a fork", () => {
 });
 
 test("segments from before a detection by 0.2.0 belong to the superseded backups", () => {
-  const superseded = supersededTimeline(10n, 50);
+  const superseded = recordedTimeline(10n, undefined, 50);
   const segments = [40, 60].map((unixMs) => ({ timeline: "a", unixMs }));
   expect(withSuperseded(segments, [superseded, "a"]).map(({ timeline }) => timeline)).toEqual([
     superseded,

@@ -8,7 +8,7 @@ import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import { readSmallFile, writeSmallFile } from "../../base/small-file.ts";
 import type { BackupFile, BackupRecord, RecordedBackup } from "../../core/archive/index.ts";
-import { isTimelineId, supersededTimeline } from "../../core/archive/index.ts";
+import { isTimelineId, recordedTimeline } from "../../core/archive/index.ts";
 import { BoltReader, type ByteSource } from "../../core/bolt/index.ts";
 import { readAppliedEntry, readRevisions, readTrailer } from "../../core/etcd-db/index.ts";
 import {
@@ -91,11 +91,15 @@ function decodeRecord(text: string): BackupRecord | undefined {
   const row = JSON.parse(text);
   if (row.format !== FORMAT || !Number.isSafeInteger(row.revision)) return undefined;
   const clusterId = BigInt(`0x${row.clusterId}`);
-  const named = isTimelineId(row.history) ? row.history : clusterId.toString(16);
+  const named = isTimelineId(row.history) ? row.history : undefined;
   const supersededMs = Number.isSafeInteger(row.supersededMs) ? row.supersededMs : 0;
   return {
     clusterId,
-    timeline: row.isSuperseded === true ? supersededTimeline(clusterId, supersededMs) : named,
+    timeline: recordedTimeline(
+      clusterId,
+      named,
+      row.isSuperseded === true ? supersededMs : undefined,
+    ),
     memberId: BigInt(`0x${row.memberId}`),
     revision: row.revision,
     bytes: Number(row.bytes),

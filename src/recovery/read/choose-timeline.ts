@@ -6,7 +6,7 @@ import {
   clusterOf,
   conflictAmong,
   endOf,
-  generationOf,
+  mayHaveSeveralLogs,
   type Target,
   type TimelineId,
   type TimelineSpan,
@@ -23,7 +23,7 @@ export interface ChosenTimeline extends Catalog {
   readonly unused: readonly string[];
   /** If the timeline has forked, the fingerprint of the first entry of the wanted branch. */
   readonly branch: number | undefined;
-  /** Whether 0.2.0 may have written an earlier log under the same ID, which only times tell apart. */
+  /** Whether old backups may be of several logs, which only times tell apart: see `mayHaveSeveralLogs`. */
   readonly isLegacy: boolean;
 }
 
@@ -67,11 +67,7 @@ export function chooseTimeline(catalog: Catalog, target: Target, wanted: string)
   );
   if (span !== undefined && bases.length === 0 && catalog.bases.length > 0)
     throw timelineError(`timeline ${span.timeline} has no backup`, catalog.timelines);
-  const isLegacy =
-    span === undefined ||
-    own.length < bases.length ||
-    (generationOf(span.timeline) === 0 &&
-      own.every(({ fingerprint }) => fingerprint === undefined));
+  const isLegacy = mayHaveSeveralLogs(span?.timeline, bases);
   // An unreadable backup may be the newest one.
   const paths = new Set(bases.map(({ path }) => path));
   const placed = new Set(catalog.bases.map(({ path }) => path));
