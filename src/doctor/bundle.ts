@@ -13,12 +13,15 @@ export function bundleText(facts: Facts): string {
   return `${JSON.stringify(factsShape(facts, "bundle"), undefined, 2)}\n`;
 }
 
-/** A bundle of 0.5.0 records a timeout only as text. */
-function withTimeouts(facts: Facts): Facts {
+/** Bundles of 0.4.0 have only the alarms of members, and those of 0.5.0 a timeout only as text. */
+function completed(facts: Facts): Facts {
+  const alarms =
+    facts.alarms ??
+    facts.members.flatMap(({ id, alarms }) => alarms.map((name) => ({ memberId: id, name })));
   const endpoints = facts.endpoints?.map((one) =>
     one.problem === "timed out" ? { ...one, failure: "timeout" as const } : one,
   );
-  return { ...facts, endpoints };
+  return { ...facts, alarms, endpoints };
 }
 
 /** @throws with the cause if the file cannot be read, or is no bundle */
@@ -30,7 +33,7 @@ export async function readBundle(path: string): Promise<Facts> {
   // Editors and PowerShell add a byte order mark, which the decoder removes, or save as UTF-16.
   const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
   try {
-    return withTimeouts(factsShape(JSON.parse(new TextDecoder(encoding).decode(bytes)), "bundle"));
+    return completed(factsShape(JSON.parse(new TextDecoder(encoding).decode(bytes)), "bundle"));
   } catch (error) {
     // The parser's message would quote the file, which may be one with secrets.
     throw wrong(error instanceof ShapeError ? error.message : "it is not valid JSON");

@@ -135,8 +135,6 @@ const timeoutsOf = (facts: Facts, member: MemberFacts): EndpointFacts[] =>
  * a response is expected: the endpoint was given, most voters respond at their own URLs, or none leads.
  */
 function hangs(facts: Facts, member: MemberFacts): boolean {
-  // A bundle of 0.4.0 has no endpoints, and records a timeout only as this text.
-  if (facts.endpoints === undefined) return isUnreachable(member) && member.problem === "timed out";
   const direct = facts.members.filter(({ id }) =>
     facts.endpoints?.some(({ advertiser, memberId }) => advertiser === id && memberId === id),
   );

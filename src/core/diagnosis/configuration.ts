@@ -63,9 +63,9 @@ function differing(values: readonly Value[]): string | undefined {
   return texts.length < 2 ? undefined : texts.join(", ");
 }
 
-/** Such as "etcd 3.6.4" or "etcdx 0.4.0". etcdx reports its own release from 0.4.0 on. */
+/** Such as "etcd 3.6.4" or "etcdx 1.2.3". */
 export function programOf({ status, metrics }: MemberFacts): string | undefined {
-  if (metrics?.isEtcdx) return `etcdx ${metrics.release ?? "0.3.0 or earlier"}`;
+  if (metrics?.isEtcdx) return `etcdx ${metrics.release ?? ""}`.trimEnd();
   return status && metrics && `etcd ${status.version}`;
 }
 

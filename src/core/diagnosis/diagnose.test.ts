@@ -144,7 +144,7 @@ const CASES: readonly [expected: string, facts: Facts][] = [
   ["critical n1 has the alarm NOSPACE, and rejects writes", factsWith([NOSPACE])],
   [
     "critical n1 has a full disk, and the cluster rejects writes",
-    factsWith([{ ...NOSPACE, metrics: { disk: diskWith(8e7) } }]),
+    factsWith([{ ...NOSPACE, metrics: { disk: diskWith(8e7), shortage: "store" } }]),
   ],
   [
     "warning n1 has no disk space for a second copy of its store",
@@ -558,14 +558,13 @@ test("a member that has not started does not make etcd pass the checks of etcdx"
 });
 
 test.each<[string, number, number, number, boolean, string?]>([
-  ["a file above the quota", 7e7, 1.1e9, 0, false],
+  ["a file above the quota", 7e7, 1.1e9, 0, false, "store"],
   ["that file after a compaction", 7e7, 0.6e9, 0.5e9, true, "none"],
-  ["the same at a release that reports no shortage", 7e7, 0.6e9, 0.5e9, false],
   ["a file within the quota", 5e7, 1e6, 0, true],
   ["a disk that is almost full", 4e7, 0.6e9, 0.5e9, false],
 ])(
   "on a small disk, a disarm is offered only if it holds: %s",
-  (_, disk, pagesBytes, freeBytes, isOffered, shortage = undefined) => {
+  (_, disk, pagesBytes, freeBytes, isOffered, shortage = "none") => {
     const member = {
       ...NOSPACE,
       status: { freeBytes },
@@ -575,17 +574,6 @@ test.each<[string, number, number, number, boolean, string?]>([
     expect(first?.remedy?.command.includes("alarm disarm") ?? false).toBe(isOffered);
   },
 );
-
-test.each([
-  ["timed out", ["does not respond"]],
-  ["refused", []],
-])("in a bundle of 0.4.0, a member's problem %j gives %j", (problem, summaries) => {
-  const facts = factsWith([{}, { ...UNREACHABLE, problem }], { endpoints: undefined });
-  const found = diagnose(facts).findings.filter(({ check }) => check === "members");
-  expect(found).toMatchObject(
-    summaries.map((text) => ({ severity: "warning", summary: expect.stringContaining(text) })),
-  );
-});
 
 test("a login that fails without a leader points to the steps for a blocked join", () => {
   const told = (problem: string) => diagnose({ ...healthyFacts(), members: [], problem }).problem;

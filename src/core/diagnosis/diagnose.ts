@@ -30,7 +30,7 @@ const CHECKS: Readonly<Record<string, readonly Rule[]>> = {
   endpoints: [availability.oneCluster, availability.givenEndpoints],
   quorum: [availability.quorum],
   members: [availability.members],
-  alarms: [storage.divergence, storage.alarms],
+  alarms: [storage.alarms],
   hashes: [storage.divergence, storage.hashes],
   disks: [speed.disks],
   links: [speed.links],
@@ -144,8 +144,7 @@ export function diagnose(all: Facts): Diagnosis {
     ([check, rules]): CheckResult => {
       const outcomes = outcomesOf(check, rules, check === "migration" ? all : facts);
       const found = outcomes.filter(isFinding);
-      // Scripts find different hashes under `alarms`, so they are listed there, and only once.
-      for (const finding of check === "hashes" ? [] : found)
+      for (const finding of found)
         findings.push({ ...addressed(withRedirect(finding, check), facts), check });
       const gaps = outcomes.filter((each) => each !== PASSED && "reason" in each);
       const notChecked = [...new Map(gaps.map((gap) => [gap.reason, gap])).values()];

@@ -77,7 +77,7 @@ const metrics = object({
   /** An estimate of the rows that are compacted, but not yet removed. */
   compactionBacklogRows: maybe,
   disk: optional(object({ usedBytes: number, limitBytes: number })),
-  /** The decision of its disk guard: a `Shortage`, or `none`. Releases up to 0.7.0 do not report it. */
+  /** The decision of its disk guard: a `Shortage`, or `none`. */
   shortage: optional(text),
   /** The pages in use in the store's file, with those of the key index. */
   pagesBytes: maybe,
@@ -213,7 +213,7 @@ export const factsShape = object({
   newTerms: maybe,
   revision: number,
   endpoints: optional(list(endpoint, LONG_ITEMS_MAX)),
-  /** All alarms, also those of ID 0 and of removed members. Release 0.4.0 has only `members[].alarms`. */
+  /** All alarms, also those of ID 0 and of removed members. */
   alarms: optional(list(object({ memberId: text, name: text }), LONG_ITEMS_MAX)),
   members: list(member, MEMBERS_MAX),
   /** Raft snapshots, by member IDs, whose sender is defragmenting and gives no status. */

@@ -10,19 +10,18 @@ test.each([
   ["no copy fits", undefined, 78e6, 72e6, "1"],
   ["a copy would leave less than 8 MiB", undefined, 48e6, 40e6, "1"],
   ["there is no leader", undefined, 78e6, 40e6, undefined],
-])(
-  "if %s, NOSPACE of an earlier release beside free pages has the remedy %s",
-  (_, step, free, pagesBytes, leader) => {
-    const status = { usedBytes: 4e7, freeBytes: 1e9 };
-    const metrics = { disk: { usedBytes: 2e9, limitBytes: 2e9 + free }, pagesBytes };
-    const { findings } = diagnose(
-      factsWith([{ alarms: ["NOSPACE"], status, metrics }], { leader }),
-    );
-    const alarms = findings.filter(({ check }) => check === "alarms");
-    expect(alarms.map(({ remedy }) => remedy?.command.split(" ")[2])).toEqual([step]);
-    expect(alarms[0]?.advice.includes("--max-wals")).toBe(free < 80 * 2 ** 20);
-  },
-);
+])("if %s, NOSPACE beside free pages has the remedy %s", (_, step, free, pagesBytes, leader) => {
+  const status = { usedBytes: 4e7, freeBytes: 1e9 };
+  const metrics = {
+    disk: { usedBytes: 2e9, limitBytes: 2e9 + free },
+    pagesBytes,
+    shortage: free < 80 * 2 ** 20 ? "disk" : "none",
+  };
+  const { findings } = diagnose(factsWith([{ alarms: ["NOSPACE"], status, metrics }], { leader }));
+  const alarms = findings.filter(({ check }) => check === "alarms");
+  expect(alarms.map(({ remedy }) => remedy?.command.split(" ")[2])).toEqual([step]);
+  expect(alarms[0]?.advice.includes("--max-wals")).toBe(free < 80 * 2 ** 20);
+});
 
 const remedyOf = (change: Change, summary: string) =>
   diagnose(factsWith([change]))
@@ -51,7 +50,11 @@ test.each([
   ["a full disk", ["NOSPACE"], 3e7, false],
   ["a full disk", ["NOSPACE"], 7e7, true],
 ])("%s with %j and %d bytes free advises a compaction: %s", (summary, alarms, free, helps) => {
-  const metrics = { disk: { usedBytes: 2e9, limitBytes: 2e9 + free }, pagesBytes: 1.1e9 };
+  const metrics = {
+    disk: { usedBytes: 2e9, limitBytes: 2e9 + free },
+    pagesBytes: 1.1e9,
+    shortage: helps ? "store" : "none",
+  };
   const { findings } = diagnose(factsWith([{ alarms, metrics }]));
   const advice = findings.find((one) => one.summary.includes(summary))?.advice ?? "";
   expect([advice.includes("compact"), advice.includes("--max-wals")]).toEqual([helps, true]);
@@ -80,7 +83,6 @@ test.each([
   ["disk", { disk: 40, pages: 35, free: 60 }, "remove other files", undefined],
   ["none", { disk: 60, pages: 50, free: 60 }, "An alarm stops writes", "alarm"],
   ["none", { disk: 20, pages: 50, free: 0 }, "remove other files", undefined],
-  [undefined, { disk: 60, pages: 50, free: 0 }, "Delete keys and compact", undefined],
 ])("NOSPACE with the shortage %s and %j says: %s", (shortage, sizes, advice, step) => {
   const status = { usedBytes: 1e7, freeBytes: sizes.free * 1e6, quotaBytes: 4e7 };
   const disk = { usedBytes: 1e9, limitBytes: 1e9 + sizes.disk * 1e6 };

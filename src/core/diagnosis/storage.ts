@@ -156,21 +156,17 @@ function returningPages(facts: Facts, member: MemberFacts, isEnough: (after: Spa
   );
 }
 
-function lacksDisk({ status, metrics }: MemberFacts): boolean {
-  const lacking = shortageOf(freeOf(metrics?.disk), 0);
+function lacksDisk({ metrics }: MemberFacts): boolean {
   // A member raises no alarm for a file within its quota, but an almost full disk would soon stop it.
-  if (lacking === "disk") return true;
-  if (metrics?.shortage !== undefined) return metrics.shortage !== "none";
-  const fileBytes = (metrics?.pagesBytes ?? Infinity) + (status?.freeBytes ?? 0);
-  return lacking !== undefined && fileBytes > (status?.quotaBytes ?? 0);
+  return (
+    shortageOf(freeOf(metrics?.disk), 0) === "disk" || (metrics?.shortage ?? "none") !== "none"
+  );
 }
 
 /** The advice and the remedy for a member that `lacksDisk`. */
 function freeingDisk(facts: Facts, member: MemberFacts) {
-  const { disk, shortage } = member.metrics ?? {};
-  const lacking = shortage ?? shortageOf(freeOf(disk), member.status?.freeBytes ?? 0);
   // The guard has counted the free pages already, so returning them would not end this shortage.
-  if (lacking === "store") return { advice: STORE_ADVICE };
+  if (member.metrics?.shortage === "store") return { advice: STORE_ADVICE };
   const remedy = returningPages(facts, member, (after) => !shortageOf(freeOf(after), 0));
   return { advice: DISK_STEPS.advice, remedy };
 }
@@ -213,10 +209,7 @@ function withSmallDisk({ members }: Facts, finding: DoctorFinding): DoctorFindin
 }
 
 export const alarms: Rule = (facts) => {
-  const { members } = facts;
-  const all =
-    facts.alarms ??
-    members.flatMap(({ id, alarms }) => alarms.map((name) => ({ memberId: id, name })));
+  const { members, alarms: all = [] } = facts;
   if (all.length === 0) return members.some(isUp) ? PASSED : unknown("no status from any member");
   const brief = (): string => `alarm ${[...new Set(all.map(({ name }) => name))].join(" and ")}`;
   const findingOf = (memberId: string, name: string): DoctorFinding => {

@@ -55,7 +55,7 @@ export function statusLine(state: ClusterState, isLive = false): { word: Word; t
       text: `${count}, ${majorityOf(votersOf(facts).length)} are needed`,
     };
   }
-  if (cause?.check === "alarms" && facts.diverged?.length)
+  if ((cause?.check === "alarms" || cause?.check === "hashes") && facts.diverged?.length)
     return { word: "DEGRADED", text: `data has diverged on ${facts.diverged.join(", ")}` };
   if (cause !== undefined) return { word: "DEGRADED", text: `${count}, ${briefOf(cause)}` };
   const unstarted = `${fresh.length === 1 ? `${fresh[0]} has` : `${fresh.length} members have`} not started`;

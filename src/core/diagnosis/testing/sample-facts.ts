@@ -86,8 +86,10 @@ export function factsWith(changes: readonly Change[], rest: Partial<Facts> = {})
     };
     return { ...member, ...others, ...parts } as MemberFacts;
   });
-  // As in a bundle of 0.4.0, alarms are those of the members unless a case says otherwise.
-  return { ...facts, members, alarms: undefined, ...rest };
+  const alarms = members.flatMap(({ id, alarms }) =>
+    alarms.map((name) => ({ memberId: id, name })),
+  );
+  return { ...facts, members, alarms, ...rest };
 }
 
 export const DOWN: Change = { state: "down" };
