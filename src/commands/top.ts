@@ -53,7 +53,6 @@ async function run(call: Call): Promise<number> {
     client,
     isInteractive: isLive,
     dataText,
-    isSeen: isInteractive(call),
     context,
     metricsEndpoints,
     allowsChanges,

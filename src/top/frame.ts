@@ -20,27 +20,24 @@ import { countText, widthOf } from "./text.ts";
 export const SIZE_MIN: Size = { columns: 60, rows: 16 };
 
 const COLOURS: Readonly<Record<Word, Colour>> = {
-  WELL: "green",
+  HEALTHY: "green",
   DEGRADED: "yellow",
   "NO QUORUM": "red",
   ASKING: "white",
   UNKNOWN: "white",
 };
 
-/** The status of the cluster, and `rest` on the right. Scripts read `WELL` from `--once`. */
+/** The status of the cluster, and `rest` on the right. */
 export function titleRow(
   state: ClusterState,
   rest: string,
   columns: number,
-  {
-    isOnce = false,
-    context,
-  }: { readonly isOnce?: boolean; readonly context?: string | undefined } = {},
+  { context }: { readonly context?: string | undefined } = {},
 ): Row {
-  const { word, text } = statusLine(state, !isOnce);
+  const { word, text } = statusLine(state);
   const revision = state.revision === 0 ? "" : `revision ${countText(state.revision)}  `;
   const chip: Span = {
-    text: ` ${word === "WELL" && !isOnce ? "HEALTHY" : word} `,
+    text: ` ${word} `,
     backgroundColor: COLOURS[word],
     color: "black",
     bold: true,

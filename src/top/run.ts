@@ -27,11 +27,6 @@ export interface TopSettings {
   readonly isInteractive: boolean;
   /** Prints the state once as JSON or YAML, instead of text. */
   readonly dataText?: ((data: object) => string) | undefined;
-  /**
-   * Whether a state that is printed once has the wording of the live view. Otherwise it has the
-   * older wording, which scripts parse.
-   */
-  readonly isSeen?: boolean;
   /** The name of the context that the connection comes from. */
   readonly context?: string | undefined;
   readonly metricsEndpoints?: readonly string[];
@@ -51,7 +46,6 @@ export async function runTop({
   client,
   isInteractive,
   dataText,
-  isSeen = false,
   context,
   metricsEndpoints = [],
   allowsChanges,
@@ -70,13 +64,13 @@ export async function runTop({
   try {
     if (!isInteractive) {
       await poll.round({ isPatient: true });
-      out(dataText ? dataText(clusterJson(state)) : clusterText(state, isSeen, context));
+      out(dataText ? dataText(clusterJson(state)) : clusterText(state, context));
       for (const { member, advice, command, remedy } of dataText ? [] : problemsOf(state)) {
         const next = remedy ? `${remedy.text}\n  ${remedy.command}\n` : "";
         const commands = inContext(`  ${command}\n${next}`, context);
         error?.(`${member ? `${member.name}: ` : ""}${advice}\n${commands}`);
       }
-      return statusLine(state).word === "WELL" ? 0 : 1;
+      return statusLine(state).word === "HEALTHY" ? 0 : 1;
     }
     const access = {
       call: poll.call,
@@ -103,14 +97,9 @@ export async function runTop({
   }
 }
 
-function clusterText(state: ClusterState, isSeen: boolean, context: string | undefined): string {
-  const isOnce = !isSeen;
-  const table =
-    state.members.length === 0 ? [] : memberRows(state, COLUMNS, Date.now(), { isOnce });
-  const rows = [
-    titleRow(state, "", COLUMNS, { isOnce, context: isSeen ? context : undefined }),
-    ...table,
-  ];
+function clusterText(state: ClusterState, context: string | undefined): string {
+  const table = state.members.length === 0 ? [] : memberRows(state, COLUMNS, Date.now(), {});
+  const rows = [titleRow(state, "", COLUMNS, { context }), ...table];
   return rows.map((spans) => `${plain(spans).trimEnd()}\n`).join("");
 }
 

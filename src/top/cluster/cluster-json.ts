@@ -12,7 +12,7 @@ import { lagOf, problemsOf, redirectReasonOf } from "./member-advice.ts";
 import { statusLine, type Word } from "./status-line.ts";
 
 const STATUS: Readonly<Record<Word, string>> = {
-  WELL: "healthy",
+  HEALTHY: "healthy",
   DEGRADED: "degraded",
   "NO QUORUM": "no-quorum",
   ASKING: "unknown",

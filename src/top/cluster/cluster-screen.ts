@@ -252,8 +252,7 @@ export function memberRows(
   nowMs: number,
   {
     drawMembers = (members, draw) => members.map((one) => listRow(draw(one), false)),
-    isOnce = false,
-  }: { readonly drawMembers?: DrawMembers; readonly isOnce?: boolean },
+  }: { readonly drawMembers?: DrawMembers },
 ): Row[] {
   const { members } = state;
   const table = new MemberTable(columns, members);
@@ -262,5 +261,5 @@ export function memberRows(
     nowMs,
     alarmsOf: (id) => state.alarmsOf(id),
   };
-  return [table.head(isOnce), ...drawMembers(members, (member) => table.row(member, view))];
+  return [table.head(), ...drawMembers(members, (member) => table.row(member, view))];
 }

@@ -64,7 +64,7 @@ const release: Column = {
   cell: ({ measured }) => ({ text: measured?.metrics.release ?? "-" }),
 };
 const answer: Column = {
-  title: "ANSWER",
+  title: "LATENCY",
   width: 6,
   isRight: true,
   cell: ({ answerMs }) => ({ text: millisecondsText(answerMs) }),
@@ -159,10 +159,10 @@ export class MemberTable {
     this.#nameWidth = Math.min(longest, NAME_WIDTH + spare, NAME_WIDTH_MAX);
   }
 
-  /** Scripts read `ANSWER` from `--once`. The longer title takes one column of its gap. */
-  head(isOnce: boolean): Row {
+  /** The title of the latency takes one column of its gap. */
+  head(): Row {
     const titles = this.#columns.map((column) =>
-      column === answer && !isOnce ? " LATENCY" : cellText(column, column.title),
+      column === answer ? ` ${column.title}` : cellText(column, column.title),
     );
     const text = `${" ".repeat(MARK_WIDTH)}${fitLeft("MEMBER", this.#nameWidth)}${titles.join("")}`;
     return [{ text, bold: true }];

@@ -42,18 +42,18 @@ test("a cluster is well, degraded, or without a quorum", () => {
   const state = stateOf();
   expect(statusLine(state).word).toBe("ASKING");
   expect(round(state, [1, 2, 3], 1)).toEqual({
-    word: "WELL",
-    text: "3 of 3 members answer, 1 more may fail",
+    word: "HEALTHY",
+    text: "3/3 up, tolerates 1 failure",
   });
   expect(round(state, [2, 3], 3)).toEqual({
     word: "DEGRADED",
-    text: "2 of 3 members answer, no more may fail",
+    text: "2/3 up, tolerates 0 failures",
   });
   expect(round(state, [3], 0)).toEqual({
     word: "NO QUORUM",
-    text: "1 of 3 members answer, 2 are needed",
+    text: "1/3 up, 2 are needed",
   });
-  expect(round(state, [1, 2, 3], 2).word).toBe("WELL");
+  expect(round(state, [1, 2, 3], 2).word).toBe("HEALTHY");
   expect(eventsOf(state)).toEqual([
     "n1 is the leader",
     "n1 does not respond: connection refused (? for help)",
@@ -107,10 +107,10 @@ test("a member that was added and not started is told as such, and costs a spare
   state.list([...members(), added], START_MS);
   expect(round(state, [1, 2, 3], 1)).toEqual({
     word: "DEGRADED",
-    text: "10.0.0.4:2380 has not started, no more may fail",
+    text: "10.0.0.4:2380 has not started, tolerates 0 failures",
   });
   state.list(members(4), START_MS);
-  expect(round(state, [1, 2, 3, 4], 1).word).toBe("WELL");
+  expect(round(state, [1, 2, 3, 4], 1).word).toBe("HEALTHY");
 });
 
 test("members that answer only users are not down", () => {
@@ -122,11 +122,11 @@ test("members that answer only users are not down", () => {
   expect(statusLine(state)).toEqual({ word: "UNKNOWN", text });
   // One that cannot judge the login does not hide what the others tell.
   state.refused(text);
-  expect(round(state, [1, 2, 3], 1).word).toBe("WELL");
+  expect(round(state, [1, 2, 3], 1).word).toBe("HEALTHY");
   state.refused(text);
   state.settle(START_MS);
   expect(round(state, [], 1).word).toBe("NO QUORUM");
-  expect(round(state, [1, 2, 3], 1).word).toBe("WELL");
+  expect(round(state, [1, 2, 3], 1).word).toBe("HEALTHY");
 });
 
 test("clocks that differ are told once", () => {
@@ -151,13 +151,13 @@ test("a member that only the others reach is not down", () => {
   state.measured(idOf(1), idleMetrics([2]), START_MS);
   expect(round(state, [1], 1)).toEqual({
     word: "DEGRADED",
-    text: "1 of 3 members answer here, 1 elsewhere, no more may fail",
+    text: "2/3 up (1 unreachable from here), tolerates 0 failures",
   });
   expect(state.members.map(({ presence }) => presence)).toEqual(["up", "unreachable", "down"]);
 });
 
 test("where nobody tells of the others, those that never answered are not down", () => {
-  expect(round(stateOf(), [1], 1).word).toBe("WELL");
+  expect(round(stateOf(), [1], 1).word).toBe("HEALTHY");
   expect(round(stateOf(), [1], 0).word).toBe("NO QUORUM");
 });
 
@@ -173,7 +173,9 @@ test.each([3, 5])("a member of %i that hangs at its given endpoint is no spare o
   const silence = { problem: "timed out", failure: "timeout", memberId: undefined } as const;
   state.endpoints = [response(idOf(3).toString(16), silence)];
   const { word, text } = round(state, [1, 2, 4], 1);
-  expect(`${word} ${text}`).toMatch(/^DEGRADED .* 1 elsewhere, n3 does not respond$/);
+  expect(`${word} ${text}`).toMatch(
+    /^DEGRADED .* \(1 unreachable from here\), n3 does not respond$/,
+  );
 });
 
 test("a finding that affects clients makes the cluster degraded, and a warning does not", () => {
@@ -186,12 +188,12 @@ test("a finding that affects clients makes the cluster degraded, and a warning d
   const prefix = (usedBytes: number) => ({
     prefixes: [{ prefix: "/a/", usedBytes, limitBytes: 10 }],
   });
-  expect(lineWith(prefix(9))).toBe("WELL, no more may fail");
+  expect(lineWith(prefix(9))).toBe("HEALTHY, tolerates 0 failures");
   expect(lineWith(prefix(10))).toBe("DEGRADED, n1 has used up the quota of /a/, so puts can fail");
   expect(lineWith({ stallMs: 2000 })).toBe("DEGRADED, the disk is stalled on n1");
   expect(lineWith({ isEtcdx: true, isBackupFailing: true })).toBe("DEGRADED, backups fail on n1");
   expect(lineWith({ isEtcdx: true, corruptFile: "db" })).toBe(
-    "WELL, no more may fail, corruption was found on n1",
+    "HEALTHY, tolerates 0 failures, corruption was found on n1",
   );
 });
 
@@ -214,7 +216,7 @@ test("a member without a leader degrades the cluster, unless it is a learner", (
     state.settle(START_MS);
     return statusLine(state).word;
   };
-  expect([wordWith(false), wordWith(true)]).toEqual(["DEGRADED", "WELL"]);
+  expect([wordWith(false), wordWith(true)]).toEqual(["DEGRADED", "HEALTHY"]);
 });
 
 test("members come, change and go", () => {
@@ -240,7 +242,7 @@ test("what a server tells stays text", () => {
 
 test.each([
   [1, "DEGRADED", "unreachable"],
-  [0, "WELL", null],
+  [0, "HEALTHY", null],
 ])("with the redirect gauge at %i, the cluster is %s", (value, word, redirectReason) => {
   const state = stateOf();
   const page = `etcdx_redirecting_clients{reason="stalled"} 0\netcdx_redirecting_clients{reason="unreachable"} ${value}`;

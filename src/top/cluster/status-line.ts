@@ -11,10 +11,10 @@ import {
 } from "../../core/diagnosis/index.ts";
 import { problemsOf } from "./member-advice.ts";
 
-export type Word = "WELL" | "DEGRADED" | "NO QUORUM" | "ASKING" | "UNKNOWN";
+export type Word = "HEALTHY" | "DEGRADED" | "NO QUORUM" | "ASKING" | "UNKNOWN";
 
-/** Words the findings as one line. Scripts match the text of `--once`, which is not `isLive`. */
-export function statusLine(state: ClusterState, isLive = false): { word: Word; text: string } {
+/** Words the findings as one line. */
+export function statusLine(state: ClusterState): { word: Word; text: string } {
   if (state.problem !== "") return { word: "UNKNOWN", text: state.problem };
   const facts = withoutObservers(state.facts(Date.now()));
   const total = facts.members.length;
@@ -25,9 +25,7 @@ export function statusLine(state: ClusterState, isLive = false): { word: Word; t
   const present = up.length + remote.length;
   if (facts.members.some((member) => member.state === "unknown" && !observes(member, facts)))
     return { word: "ASKING", text: `${present} of ${total} members have answered` };
-  const count = isLive
-    ? `${present}/${total} up${remote.length ? ` (${remote.length} unreachable from here)` : ""}`
-    : `${up.length} of ${total} ${total === 1 ? "member answers" : "members answer"}${remote.length ? ` here, ${remote.length} elsewhere` : ""}`;
+  const count = `${present}/${total} up${remote.length ? ` (${remote.length} unreachable from here)` : ""}`;
 
   const problems = problemsOf(state);
   const briefOf = (finding: (typeof problems)[number]): string => {
@@ -48,8 +46,7 @@ export function statusLine(state: ClusterState, isLive = false): { word: Word; t
   );
   const spare = spareVoters(facts);
   if (cause?.check === "quorum") {
-    if (spare >= 0)
-      return { word: "DEGRADED", text: `${count}, ${isLive ? "no leader" : "but none leads"}` };
+    if (spare >= 0) return { word: "DEGRADED", text: `${count}, no leader` };
     return {
       word: "NO QUORUM",
       text: `${count}, ${majorityOf(votersOf(facts).length)} are needed`,
@@ -59,11 +56,9 @@ export function statusLine(state: ClusterState, isLive = false): { word: Word; t
     return { word: "DEGRADED", text: `data has diverged on ${facts.diverged.join(", ")}` };
   if (cause !== undefined) return { word: "DEGRADED", text: `${count}, ${briefOf(cause)}` };
   const unstarted = `${fresh.length === 1 ? `${fresh[0]} has` : `${fresh.length} members have`} not started`;
-  const tolerance = isLive
-    ? `tolerates ${spare} ${spare === 1 ? "failure" : "failures"}`
-    : `${spare === 0 ? "no" : spare} more may fail`;
+  const tolerance = `tolerates ${spare} ${spare === 1 ? "failure" : "failures"}`;
   const note = problems.find(({ check, brief }) => check === "scrubs" && brief);
   const start = fresh.length > 0 && present + fresh.length === total ? unstarted : count;
   const text = `${start}, ${tolerance}${note ? `, ${briefOf(note)}` : ""}`;
-  return { word: degrading.length > 0 ? "DEGRADED" : "WELL", text };
+  return { word: degrading.length > 0 ? "DEGRADED" : "HEALTHY", text };
 }

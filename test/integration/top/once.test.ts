@@ -14,8 +14,8 @@ test("without a terminal the state is told once, and the exit code says whether 
   const outcome = await runCtl(["top", `--endpoints=127.0.0.1:${server.ports.client}`]);
   expect(outcome).toMatchObject({ code: 0, stderr: "" });
   const [title = "", head = "", member = "", ...rest] = outcome.stdout.split("\n");
-  expect(title).toMatch(/^ WELL {2}1 of 1 member answers, no more may fail +revision 1$/);
-  expect(head).toMatch(/^ {3}MEMBER +ROLE +VERSION +ANSWER /);
+  expect(title).toMatch(/^ HEALTHY {2}1\/1 up, tolerates 0 failures +revision 1$/);
+  expect(head).toMatch(/^ {3}MEMBER +ROLE +VERSION +LATENCY /);
   expect(member).toMatch(/^ {3}\S+ +leader +3\./);
   expect(rest).toEqual([""]);
 

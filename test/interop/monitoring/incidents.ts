@@ -80,7 +80,7 @@ export const SHOWS = {
   disks: "Mounted on",
   devices: "%util",
   backups: "TIMELINE",
-  top: "WELL|DEGRADED",
+  top: "HEALTHY|DEGRADED",
 } as const;
 
 /** The advice for a store that is full of current values. The quota's finding has the same. */

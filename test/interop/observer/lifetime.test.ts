@@ -36,7 +36,7 @@ test.each([...RELEASES, etcdxCommand()])(
     // A voter cannot tell where the observer's evidence is.
     const unknown = "info: it is unknown whether the cluster can be migrated to etcdx";
     expect(others).toEqual(voter.name === "etcdx" ? [] : [unknown]);
-    for (const { stdout } of tops) expect(stdout).toMatch(/WELL.*observer +observer/s);
+    for (const { stdout } of tops) expect(stdout).toMatch(/HEALTHY.*observer +observer/s);
 
     await observed.alter();
     await observed.compact();
