@@ -7,7 +7,6 @@ import type { Row, Span } from "../row.ts";
 import type { Top } from "../top.ts";
 import { keysOf } from "./keys.ts";
 import { MOUSE_OFF, MOUSE_ON, mouseEvents } from "./mouse.ts";
-import { plainCharacters } from "./plain-characters.ts";
 
 export interface InkScreenProps {
   readonly top: Top;
@@ -16,8 +15,6 @@ export interface InkScreenProps {
   readonly isColoured: boolean;
   /** Whether clicks and the wheel are for `top` instead of the terminal. */
   readonly hasMouse?: boolean;
-  /** Whether the terminal shows only ASCII. */
-  readonly isAscii?: boolean;
 }
 
 /** Draws the rows of `top` and passes on the pressed keys. */
@@ -26,7 +23,6 @@ export function InkScreen({
   suspend,
   isColoured,
   hasMouse = false,
-  isAscii,
 }: InkScreenProps): ReactNode {
   const size = useWindowSize();
   const { exit, suspendTerminal } = useApp();
@@ -77,7 +73,6 @@ export function InkScreen({
   const rows = top
     .rows(size)
     .map((spans) => (isColoured ? spans : spans.map(colourless)))
-    .map((spans) => (isAscii === true ? spans.map(inAscii) : spans))
     .map(textOf);
   return createElement(Box, { flexDirection: "column", width, height, overflow: "hidden" }, rows);
 }
@@ -96,8 +91,6 @@ async function stopReading(stdin: NodeJS.ReadableStream): Promise<void> {
 function colourless({ color: _, backgroundColor, ...span }: Span): Span {
   return backgroundColor === undefined ? span : { ...span, inverse: true };
 }
-
-const inAscii = (span: Span): Span => ({ ...span, text: plainCharacters(span.text) });
 
 function textOf(spans: Row, at: number): ReactNode {
   const [only] = spans;

@@ -11,7 +11,6 @@ import { FILE_MODE } from "../../base/file-modes.ts";
 import { escapeForTerminal } from "../text.ts";
 import type { Top } from "../top.ts";
 import { InkScreen } from "./ink-screen.ts";
-import { isAsciiLocale } from "./plain-characters.ts";
 
 /** Options for drawing with Ink. */
 export const INK_OPTIONS: RenderOptions = {
@@ -38,7 +37,6 @@ export async function runInteractive(top: Top, hasMouse: boolean): Promise<numbe
     suspend: stopGroup,
     isColoured,
     hasMouse,
-    isAscii: isAsciiLocale(process.env),
   });
   const app = render(screen, INK_OPTIONS);
   const ended = Promise.withResolvers<number>();

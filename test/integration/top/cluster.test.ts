@@ -5,7 +5,6 @@ import type { ClusterState } from "../../../src/cluster-facts/index.ts";
 import { SIZE_MIN } from "../../../src/top/frame.ts";
 import type { Size } from "../../../src/top/row.ts";
 import { furtherScreens } from "../../../src/top/screens.ts";
-import { isAsciiLocale, plainCharacters } from "../../../src/top/terminal/plain-characters.ts";
 import { Top } from "../../../src/top/top.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { degradedCluster, idOf, NOW_MS, START_MS, status, wellCluster } from "./sample-cluster.ts";
@@ -74,13 +73,6 @@ test("keys that arrive together count one by one", async () => {
   expect(await screen.seen(" > n3")).toContain(" > n3");
   screen.type("k\r");
   expect(await screen.seen("MEMBER n2")).toContain("MEMBER n2");
-});
-
-test("a terminal without UTF-8 gets plain characters", () => {
-  expect(isAsciiLocale({ LC_ALL: "C", LANG: "en_US.UTF-8" })).toBe(true);
-  expect(isAsciiLocale({ LC_ALL: "", LANG: "en_US.UTF-8" })).toBe(false);
-  expect(isAsciiLocale({})).toBe(false);
-  expect(plainCharacters("▁█ ≤ 8 ms…é")).toBe(".# < 8 ms~?");
 });
 
 test("q ends it, and gives the terminal back", async () => {
