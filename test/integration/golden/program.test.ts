@@ -167,49 +167,26 @@ describe("a Node that is too old", () => {
     });
   });
 
-  test("starts the pinned one if there is one, with its arguments, output and exit code", async () => {
-    const folder = tempDir();
-    writeFileSync(join(folder, "old.cjs"), pretend);
-    const words = ["--require", join(folder, "old.cjs"), join(bin, "etcdctl"), "nosuch"];
-    const outcome = await runOther([process.execPath], words);
-    expect(outcome.code).toBe(1);
-    expect(outcome.stderr).toMatch(/^Error: unknown command "nosuch" for "etcdctl"\n/);
-  });
-
-  test("does not leave the pinned one running when it is killed", async () => {
+  test("names the commands of a checkout, which have their own", async () => {
     const old = join(tempDir(), "old.cjs");
     writeFileSync(old, pretend);
-    const server = createServer().listen(0, "127.0.0.1");
-    await once(server, "listening");
-    const address = server.address();
-    const endpoint = typeof address === "object" ? `127.0.0.1:${address?.port}` : "";
-    const words = [join(bin, "portable/etcdctl.js"), "--endpoints", endpoint, "watch", "a"];
-    // The child inherits the output, which therefore ends only when both have exited.
-    const parent = spawn(process.execPath, ["--require", old, ...words, "--dial-timeout=1h"]);
-    const [socket] = await once(server, "connection");
-    socket.on("error", () => {}).resume();
-    const ended = once(parent.stdout.resume(), "end");
-    parent.kill("SIGKILL");
-    await ended;
-    server.close();
-  });
-
-  test("passes on a descriptor that an argument names, as does a new Node", async () => {
-    const folder = tempDir();
-    const [old, config] = [join(folder, "old.cjs"), join(folder, "config.yml")];
-    writeFileSync(old, pretend);
-    writeFileSync(config, "name: inherited\n");
-    const shell = ["/bin/sh", "-c", 'exec "$@" 3<"$0"', config, process.execPath];
-    const check = [join(bin, "portable/etcd.js"), "--check-config", "--config-file=/dev/fd/3"];
-    for (const options of [["--require", old], []]) {
-      expect((await runOther(shell, [...options, ...check])).stdout).toContain("inherited");
-    }
+    const words = ["--require", old, join(bin, "portable/etcdctl.js"), "version"];
+    const { code, stderr } = await runOther([process.execPath], words);
+    expect([code, stderr]).toEqual([1, expect.stringContaining(`The commands in ${bin} use`)]);
   });
 
   test("can parse the file that it starts with", () => {
     const code = readFileSync(join(bin, "etcdx"), "utf8").replace(/^\s*\/\/.*$/gm, "");
     expect(code).not.toMatch(/=>|\b(?:const|let|async|await|class|import)\b|`|\?\.|\?\?|\.\.\./);
   });
+});
+
+test("a server that npm has installed keeps a descriptor that an argument names", async () => {
+  const config = join(tempDir(), "config.yml");
+  writeFileSync(config, "name: inherited\n");
+  const shell = ["/bin/sh", "-c", 'exec "$@" 3<"$0"', config, process.execPath];
+  const check = [join(bin, "portable/etcd.js"), "--check-config", "--config-file=/dev/fd/3"];
+  expect((await runOther(shell, check)).stdout).toContain("inherited");
 });
 
 test("the shell makes way for the program: what ends one ends the other", async () => {

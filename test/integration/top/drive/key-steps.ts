@@ -72,7 +72,7 @@ export const editedKey: Step = async (stage) => {
   const { tmux } = stage;
   const editor = join(tmux.dir, "editor");
   writeFileSync(editor, EDITOR, { mode: 0o700 });
-  await start(stage, `VISUAL=${editor}`, "bin/etcdx", "--allow-changes");
+  await start(stage, `VISUAL=${editor}`, "--allow-changes");
   tmux.type("2");
   await find(tmux, "greeting");
   tmux.type("e");

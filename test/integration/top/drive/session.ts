@@ -19,10 +19,9 @@ export type Step = (stage: Stage) => Promise<void>;
 export async function start(
   { tmux, cluster }: Stage,
   before = "",
-  program = "bin/etcdx",
   ...flags: readonly string[]
 ): Promise<void> {
-  const words = [program, "top", `--endpoints=${cluster.endpoints.join()}`, ...flags].join(" ");
+  const words = ["bin/etcdx", "top", `--endpoints=${cluster.endpoints.join()}`, ...flags].join(" ");
   const script = `echo \\$\\$ > ${tmux.dir}/pid; ${before} exec ${words}`;
   tmux.command(`sh -c "${script}"; echo "code $?"; stty -a > ${tmux.dir}/after`);
   await tmux.until(/^ HEALTHY/);

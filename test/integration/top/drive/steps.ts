@@ -1,21 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { delimiter, join } from "node:path";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { KVService } from "../../../../src/api/gen/etcdserverpb.ts";
 import { TestCluster } from "../../../support/harness/cluster.ts";
 import { etcdxCommand } from "../../../support/harness/server-command.ts";
-import { reportSkipped } from "../../../support/harness/skipped.ts";
 import { editedKey, foundKeys, manyKeys, oddNames } from "./key-steps.ts";
 import { ended, kill, type Step, start } from "./session.ts";
 
 const QUIET_MS = 60_000;
 /** Enough for all the time until the load is on the screen. */
 const BUSY_PUTS = 5000;
-const NODE_MAJOR_MIN = 22;
 /** A shell's exit code for a suspended program. */
 const STOPPED = 148;
 // On a signal, throws an error outside of React, where nothing catches it.
@@ -100,31 +97,17 @@ const failure: Step = async (stage) => {
 
 const suspended: Step = async (stage) => {
   const { tmux } = stage;
-  for (const program of ["bin/etcdx", ...olderNodes().map((node) => `${node} bin/etcdx`)]) {
-    await start(stage, "", program);
-    tmux.press("C-z");
-    await ended(stage, STOPPED);
-    tmux.command("echo $((40 + 2))");
-    await tmux.until(/^42$/m);
-    tmux.command("fg");
-    await tmux.until(/^ HEALTHY/);
-    tmux.type("q");
-    await tmux.until(/^\$$/m);
-    assert.equal(tmux.flags(), "0 1");
-  }
+  await start(stage, "");
+  tmux.press("C-z");
+  await ended(stage, STOPPED);
+  tmux.command("echo $((40 + 2))");
+  await tmux.until(/^42$/m);
+  tmux.command("fg");
+  await tmux.until(/^ HEALTHY/);
+  tmux.type("q");
+  await tmux.until(/^\$$/m);
+  assert.equal(tmux.flags(), "0 1");
 };
-
-/** A Node on the path that is too old to run the program itself, if there is one. */
-function olderNodes(): string[] {
-  const folders = (process.env["PATH"] ?? "").split(delimiter);
-  const nodes = folders.map((folder) => join(folder, "node")).filter(existsSync);
-  const old = nodes.filter((node) => {
-    const version = execFileSync(node, ["--version"], { encoding: "utf8" });
-    return Number.parseInt(version.slice(1), 10) < NODE_MAJOR_MIN;
-  });
-  if (old.length === 0) reportSkipped("the start by an old Node, which is not installed");
-  return old.slice(0, 1);
-}
 
 const colours: Step = async (stage) => {
   const { tmux } = stage;
