@@ -3,6 +3,7 @@
 import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { ShapeError } from "../base/json-shape.ts";
+import { fileText } from "../base/text-encoding.ts";
 import { type Facts, factsShape } from "../core/diagnosis/index.ts";
 
 /** A bundle of five members has about 20 kB. */
@@ -30,10 +31,8 @@ export async function readBundle(path: string): Promise<Facts> {
   const wrong = (cause: string): Error =>
     new Error(`${path} is not a file of this release's \`etcdx doctor --bundle\`: ${cause}`);
   if (bytes.length > BUNDLE_BYTES_MAX) throw wrong("it is larger than 4 MiB");
-  // Editors and PowerShell add a byte order mark, which the decoder removes, or save as UTF-16.
-  const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
   try {
-    return completed(factsShape(JSON.parse(new TextDecoder(encoding).decode(bytes)), "bundle"));
+    return completed(factsShape(JSON.parse(fileText(bytes)), "bundle"));
   } catch (error) {
     // The parser's message would quote the file, which may be one with secrets.
     throw wrong(error instanceof ShapeError ? error.message : "it is not valid JSON");

@@ -56,11 +56,8 @@ test.each(["utf8", "utf16le"] as const)("a file in %s may have a byte order mark
 
 test.each([
   ['{"password": secret}', /client.json is not valid JSON(?!.*secret)/],
-  ["", /not valid JSON: the file is empty/],
-  ['{"endpoints": ["http://a:1",]}', /remove the comma/],
-  ['// prod\n{"endpoints": "a:1"}', /remove the comments/],
-  ['{"cacert": "C:\\pki\\ca.pem"}', /write each backslash twice/],
-  ["{“user”: “a”}", /plain double quotes/],
+  ["", /not valid JSON$/],
+  ['{"cacert": "C:\\pki\\ca.pem"}', /not valid JSON \(line 1 column \d+\)$/],
   ["[]", /must contain a JSON object/],
   ['{"endpoint": "a"}', /unknown key "endpoint"; the keys are endpoints/],
   ['{"endpoints": []}', /endpoints must be a list/],

@@ -56,7 +56,6 @@ function fieldsOf(line: ByteText): Readonly<Record<string, unknown>> {
     return { ...JSON.parse(line) };
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
-    if (line.includes("\0")) throw invalid("the file looks like UTF-16; save it as UTF-8");
     throw invalid(`invalid JSON (${cause.message})`);
   }
 }

@@ -3,7 +3,7 @@
 import { closeSync, openSync, readSync } from "node:fs";
 import { OperatingError } from "../../base/operating-error.ts";
 import { systemErrorText } from "../../base/system-error.ts";
-import { encodingOf } from "../../base/text-encoding.ts";
+import { fileText } from "../../base/text-encoding.ts";
 import { ageKeyKind } from "../../platform/age-keys.ts";
 
 const FILE_BYTES_MAX = 1024 * 1024;
@@ -39,7 +39,7 @@ function textOf(path: string): string {
     } finally {
       if (file !== 0) closeSync(file);
     }
-    return new TextDecoder(encodingOf(bytes.subarray(0, length))).decode(bytes.subarray(0, length));
+    return fileText(bytes.subarray(0, length));
   } catch (cause) {
     throw new OperatingError(`cannot read --identity ${path}: ${systemErrorText(cause)}`, {
       cause,
