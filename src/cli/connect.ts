@@ -264,6 +264,7 @@ export function readTls(settings: TlsSettings): TlsOptions | undefined {
     insecureSkipVerify,
     ...(cert === "" ? {} : readPair(cert, key)),
     ...(cacert === "" ? {} : { authorities: readAuthorities(cacert) }),
+    paths: { ...(cert && { certificate: cert, key }), ...(cacert && { authorities: cacert }) },
   };
 }
 

@@ -5,6 +5,7 @@ import { type ConnectionOptions, connect as connectTls, type TLSSocket } from "n
 import { secureOptions } from "../platform/tls/secure-options.ts";
 import { serverNameProblem } from "../platform/tls/server-name.ts";
 import { verifyServer } from "../platform/tls/verify-server.ts";
+import { currentTls } from "./current-tls.ts";
 import { type Endpoint, parseEndpoint, type TlsOptions } from "./endpoint.ts";
 import type { HttpProxy } from "./proxy.ts";
 import { type Dialling, dialAddress, established, type Route, reader } from "./socket.ts";
@@ -53,7 +54,7 @@ export function startTls(
   tls: TlsOptions,
   over: ConnectionOptions & Pick<SocketConstructorOpts, "onread">,
 ): TLSSocket {
-  const options = secureOptions(tls);
+  const options = secureOptions(currentTls(tls));
   const socket = connectTls({
     ...options,
     ...over,

@@ -8,6 +8,8 @@ export interface TlsOptions {
   readonly authorities?: Uint8Array;
   readonly certificate?: Uint8Array;
   readonly key?: Uint8Array;
+  /** The files that these came from. They are read again for each connection. */
+  readonly paths?: Partial<Record<"authorities" | "certificate" | "key", string>>;
   /** Accepts any server certificate. */
   readonly insecureSkipVerify?: boolean;
 }

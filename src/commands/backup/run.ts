@@ -7,7 +7,7 @@ import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
 import { printable } from "../../base/terminal-text.ts";
 import type { Call } from "../../cli/command.ts";
-import { openSession, tlsOptions } from "../../cli/connect.ts";
+import { openSession } from "../../cli/connect.ts";
 import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { CONTEXT } from "../../cli/flags/client-config.ts";
 import { variableName } from "../../cli/flags/environment.ts";
@@ -42,12 +42,9 @@ export async function runBackup(call: Call): Promise<number> {
     const { onAttemptFailure: _, onWait: __, ...given } = options;
     const isNamed = call.values.changed(CONTEXT) || call.environment[variableName(CONTEXT)];
     const current = isNamed ? undefined : context;
-    const clientOptions = (): ClientOptions => {
-      const tls = tlsOptions(call.values);
-      return { ...given, ...(tls && { tls }), seeksLeader: false };
-    };
+    const clientOptions = { ...given, seeksLeader: false };
     if (call.values.bool("dry-run")) {
-      const source = await connect(clientOptions());
+      const source = await connect(clientOptions);
       source.client.close();
       printPlan(call, source, settings);
     } else await record(call, settings, clientOptions, current);
@@ -113,7 +110,7 @@ function checkCurrentContext(
 async function record(
   call: Call,
   settings: Settings,
-  clientOptions: () => ClientOptions,
+  clientOptions: ClientOptions,
   current: string | undefined,
 ) {
   setHeapGrowth(HEAP_GROWTH_PERCENT);

@@ -21,8 +21,7 @@ import { Recording, type RecordingOptions, timelineFile } from "./recording.ts";
 const CALLER = "record/recorder.ts";
 
 export interface RecorderOptions extends RecordingOptions {
-  /** Called for each connection, so that renewed certificates are used. */
-  readonly clientOptions: () => ClientOptions;
+  readonly clientOptions: ClientOptions;
   /** Gets each member before it is recorded, and the cluster that has been recorded so far; throws to refuse it. */
   readonly accept: (source: Source, recordedClusterId: bigint | undefined) => void;
 }
@@ -88,7 +87,7 @@ export class Recorder {
   }
 
   #connect(): Promise<Source> {
-    return connect(this.#options.clientOptions(), this.recording?.log.identity.clusterId);
+    return connect(this.#options.clientOptions, this.recording?.log.identity.clusterId);
   }
 
   async #replace(old: Recording, source: Source, { message }: OtherHistory): Promise<void> {

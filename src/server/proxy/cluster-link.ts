@@ -193,7 +193,9 @@ export class ClusterLink {
    * A certificate with a common name would give that user's permissions to callers without a token.
    */
   #readTls(): TlsOptions | undefined {
-    const tls = this.#options.readTls();
+    const read = this.#options.readTls();
+    // A connection must not read a certificate that has not been checked here.
+    const tls = read && { ...read, paths: {} };
     if (tls?.certificate === undefined) return tls;
     const name = commonNameOf(new X509Certificate(tls.certificate));
     if (name === "") return tls;

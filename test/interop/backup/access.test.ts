@@ -142,6 +142,29 @@ test("it names a wrong certificate, and uses a renewed one", LONG, async () => {
   expect((await recorded.restore(revision)).status).toBe(0);
 });
 
+test("snapshots use a renewed CA while the watch keeps its connection", LONG, async () => {
+  const directory = tempDir();
+  const ca = await TestAuthority.create("ca", directory);
+  const nextCa = await TestAuthority.create("next", directory);
+  const [member, client] = [new RenewableFiles(tempDir()), new RenewableFiles(tempDir())];
+  member.show(await ca.issue("member"));
+  client.show(await ca.issue("client"));
+  client.trust(ca);
+  const security = { certFile: member.certFile, keyFile: member.keyFile, caFile: ca.caFile };
+  const recorded = await RecordedCluster.create([ETCD], { security, hasDefaultTimeouts: true });
+  recorded.connection = [
+    `--endpoints=https://${recorded.cluster.endpoints[0]}`,
+    ...[`--cacert=${client.caFile}`, `--cert=${client.certFile}`, `--key=${client.keyFile}`],
+  ];
+  await recorded.start("--backup-interval=2s");
+  client.trust(ca, nextCa);
+  member.show(await nextCa.issue("member"));
+  const backups = (): number => recorded.log.split("made a backup").length;
+  // The next backup may have connected already.
+  await expect.poll(backups, POLL).toBeGreaterThan(backups() + 1);
+  expect(recorded.log).not.toContain("not recording");
+});
+
 test("the command does not follow the current context to another cluster", async () => {
   const [one, two] = [await RecordedCluster.create([ETCD]), await RecordedCluster.create([ETCD])];
   const environment = { ETCDX_CONFIG_DIR: tempDir() };
