@@ -6,23 +6,30 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import { valueIn } from "../../base/prometheus-text.ts";
 import { Client, type ClientOptions, httpGet, isRpcError } from "../../client/index.ts";
 import { hasAuthentication, termAfter } from "../../core/archive/index.ts";
-import { soon, ZERO } from "./connect.ts";
+import { isDenial, type Source, soon, ZERO } from "./connect.ts";
 import { AUTH_REVISION_MS, AUTH_REVISION_RETRY_MS, CHECK_MS } from "./limits.ts";
 
 /**
  * Notices changes of users, roles and authentication. Every call of the auth service is a Raft entry,
  * so this reads the member's metrics, and tries a token that only a cluster without authentication accepts.
+ *
+ * etcd before 3.5.10 rejects that token in any case, so it gets a call without one. A client certificate
+ * can authenticate such a call, so its success then shows nothing, and the next snapshot decides.
  */
 export class AuthProbe {
   readonly #options: ClientOptions;
   readonly #clock: Clock;
   readonly #client: Client;
+  readonly #rejectsAnyToken: boolean;
   #metricsAtMs = 0;
 
-  constructor(options: ClientOptions, clock: Clock) {
+  constructor({ options, version }: Source, clock: Clock) {
     this.#options = options;
     this.#clock = clock;
-    this.#client = new Client({ ...options, login: { token: "none" } });
+    this.#rejectsAnyToken = /^3\.5\.\d(?!\d)/.test(version);
+    const { login: _, ...anonymous } = options;
+    const login = this.#rejectsAnyToken ? {} : { login: { token: "none" } };
+    this.#client = new Client({ ...anonymous, ...login });
   }
 
   /** The recorded term for the cluster's state. Never rejects. */
@@ -40,9 +47,11 @@ export class AuthProbe {
 
   #isEnabled(): Promise<boolean | undefined> {
     const request = { key: ZERO, countOnly: true, serializable: true };
+    const mayBeUser = this.#rejectsAnyToken && this.#options.tls?.certificate !== undefined;
     return this.#client.call(KVService.range, request, soon()).then(
-      () => false,
-      (error: unknown) => isRpcError(error, rpcErrors.invalidAuthToken) || undefined,
+      () => (mayBeUser ? undefined : false),
+      (error: unknown) =>
+        isRpcError(error, rpcErrors.invalidAuthToken) || isDenial(error) || undefined,
     );
   }
 

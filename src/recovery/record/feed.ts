@@ -74,7 +74,7 @@ export class Feed {
 
   constructor(options: FeedOptions) {
     this.#options = options;
-    this.#auth = new AuthProbe(options.source.options, options.clock);
+    this.#auth = new AuthProbe(options.source, options.clock);
   }
 
   /** Returns why the feed has ended. The log gets no entries after that, and the client is closed. */

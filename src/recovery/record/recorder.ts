@@ -113,9 +113,10 @@ export class Recorder {
     await this.#begin(source, old.log.revision);
   }
 
-  async #begin({ options, clusterId, revision }: Source, previousRevision: number | undefined) {
+  async #begin(source: Source, previousRevision: number | undefined) {
+    const { clusterId, revision } = source;
     const { paths, random, clock } = this.#options;
-    const probe = new AuthProbe(options, clock);
+    const probe = new AuthProbe(source, clock);
     const term = await probe.termAfter(RECORDED_TERM_MIN).finally(() => probe.close());
     // Only a restore's bump shows that the cluster has not lost its data, and may replace another timeline.
     const isRestored = isBumped(previousRevision ?? revision, revision);

@@ -212,3 +212,28 @@ test("without metrics, a backup notices that authentication has been disabled", 
   const restored = async () => (await recorded.restore("latest")).stderr;
   await expect.poll(restored, POLL).toContain("with authentication disabled");
 });
+
+test.each(
+  oldestCommands().flatMap((command) => [false, true].map((hasTls) => ({ command, hasTls }))),
+)(
+  "$command.name is backed up without and with authentication; client certificate: $hasTls",
+  LONG,
+  async ({ command, hasTls }) => {
+    const ca = await TestAuthority.create("ca", tempDir());
+    const security = { ...(await ca.issue("root")), caFile: ca.caFile };
+    const options = { args: ["--bcrypt-cost=4"], ...(hasTls && { security }) };
+    const recorded = await RecordedCluster.create([command], options);
+    const { certFile, keyFile, caFile } = security;
+    const tls = [`--cacert=${caFile}`, `--cert=${certFile}`, `--key=${keyFile}`];
+    recorded.connection = [...recorded.connection, ...(hasTls ? tls : [])];
+    const restored = async () => (await recorded.restore("latest")).stderr;
+    await recorded.start();
+    expect(await restored()).toContain("with authentication disabled");
+    await recorded.stop();
+    for (const line of ["user add root:secret", "user grant-role root root", "auth enable"])
+      await recorded.ctl(...line.split(" "));
+    await recorded.start(...(hasTls ? [] : ["--user=root:secret"]));
+    await recorded.logged("made a backup");
+    expect(await restored()).toContain("with authentication enabled");
+  },
+);

@@ -14,7 +14,7 @@ import { TestCluster } from "../../support/harness/cluster.ts";
 import { ClusterLoad, fill } from "../../support/harness/cluster-load.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { findRclone, NO_RCLONE, S3Server } from "../../support/harness/s3-server.ts";
-import { etcdxCommand } from "../../support/harness/server-command.ts";
+import { etcdxCommand, oldestCommands } from "../../support/harness/server-command.ts";
 import { mayMount, SmallDisk } from "../../support/harness/small-disk.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { runEtcdutl } from "../etcdutl-process.ts";
@@ -25,7 +25,10 @@ import { RecordedCluster, stateOf } from "./recorded-cluster.ts";
 const LONG = { timeout: 300_000 };
 const bytes = (text: string): Buffer => Buffer.from(text);
 const CLUSTERS = [
-  ...[...RELEASES, etcdxCommand()].map((command) => ({ name: command.name, members: [command] })),
+  ...[...oldestCommands(), ...RELEASES, etcdxCommand()].map((command) => ({
+    name: command.name,
+    members: [command],
+  })),
   { name: "a mixed cluster", members: [ETCD, etcdxCommand(), etcdxCommand()] },
 ];
 
@@ -68,7 +71,7 @@ test.each(CLUSTERS)("$name is restored exactly, also after a kill", LONG, async 
   states.push(await stateOf(cluster));
   await recorded.restorable();
   await recorded.stop();
-  expect(recorded.log).not.toMatch(/"level":"(warn|error)"/);
+  expect(recorded.log).not.toMatch(/"level":"(warn|error)"(?!.*upgrade to 3.5.18)/);
   for (const state of states) expect(await recorded.restoredState(state.revision)).toEqual(state);
   expect((await recorded.restore("latest")).stderr).not.toContain("Warning");
 });
