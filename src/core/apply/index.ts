@@ -40,6 +40,7 @@ export { Rejections } from "./rejections.ts";
 export {
   canonicalRequest,
   decodeRequest,
+  peekRequest,
   type Request,
   type RequestKind,
   readRequest,

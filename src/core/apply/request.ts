@@ -192,6 +192,20 @@ function decodeInternal(data: Uint8Array): DecodedRequest {
   return { id, caller, request: request ?? { kind: "unsupported", field: 0 } };
 }
 
+/** The ID of an entry that `writeRequest` has written, and its transaction if it is one, undecoded. */
+export function peekRequest(data: Uint8Array): { id: bigint; txn: Uint8Array | undefined } {
+  const reader = new WireReader(data);
+  let id = 0n;
+  let txn: Uint8Array | undefined;
+  while (reader.position < reader.end) {
+    const tag = reader.uint32();
+    if (tag >>> 3 === HEADER_FIELD) id = readHeader(reader.nested()).id;
+    else if (tag >>> 3 === fields.txn) txn = reader.bytes();
+    else reader.skip(tag);
+  }
+  return { id, txn };
+}
+
 function readHeader(reader: WireReader): { readonly id: bigint; readonly caller: Caller } {
   let id = 0n;
   let username = "";

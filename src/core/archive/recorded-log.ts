@@ -24,7 +24,7 @@ import { type Event, Event_EventType } from "../../api/gen/mvccpb.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { CreateDigest } from "../../base/contracts/digest.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
-import { decodeRequest, type RequestKind, writeRequest } from "../apply/index.ts";
+import { decodeRequest, peekRequest, type RequestKind, writeRequest } from "../apply/index.ts";
 import type { Entry } from "../raft/index.ts";
 
 /** No cluster has this many elections: at ten per second, they would take 3,000 years. */
@@ -59,25 +59,35 @@ export function termAfter(term: number, state: AuthState): number {
   return Math.max(switched, RECORDED_TERM_MIN + 2 * revision + Number(isEnabled));
 }
 
-/** Each put compares its key's previous version, so that a replay onto another state makes no revision. */
-export function revisionRequest(events: readonly Event[]): RecordedRequest {
-  const changes = events.flatMap(({ type, kv }) =>
-    kv ? { kv, isPut: type === Event_EventType.PUT } : [],
-  );
-  // Comparisons see the state before the transaction, which only the first change of a key starts from.
-  const seen = new Set<string>();
-  const isFirst = (key: Uint8Array): boolean =>
-    changes.length === 1 || seen.size < seen.add(key.join()).size;
-  const firsts = changes.some(({ isPut }) => isPut)
-    ? changes.filter(({ kv }) => isFirst(kv.key))
-    : [];
-  const compare = firsts.flatMap(({ kv: { key, version }, isPut }) =>
-    isPut ? { key, target: Compare_CompareTarget.VERSION, version: version - 1 } : [],
-  );
-  const success = changes.map(({ kv: { key, value, lease }, isPut }) =>
-    isPut ? { requestPut: { key, value, lease } } : { requestDeleteRange: { key } },
-  );
-  return { kind: "txn", message: TxnRequest.encode({ compare, success }) };
+/**
+ * Each put compares its key's previous version, so that a replay onto another state makes no revision.
+ * @param events are read up to twice, and not kept: a delete can have millions
+ */
+export function revisionRequest(events: Iterable<Event>): RecordedRequest {
+  const success = new WireWriter();
+  const putKeys = new Set<string>();
+  for (const { type, kv } of events) {
+    if (kv === undefined) continue;
+    const { key, value, lease } = kv;
+    const isPut = type === Event_EventType.PUT;
+    if (isPut) putKeys.add(nameOf(key));
+    const change = isPut ? { requestPut: { key, value, lease } } : { requestDeleteRange: { key } };
+    success.raw(TxnRequest.encode({ success: [change] }));
+  }
+  if (putKeys.size === 0) return { kind: "txn", message: success.view() };
+  const compare = [];
+  for (const { type, kv } of events) {
+    // Comparisons see the state before the transaction, which only the first change of a key starts from.
+    if (kv === undefined || !putKeys.delete(nameOf(kv.key)) || type !== Event_EventType.PUT)
+      continue;
+    compare.push({ key: kv.key, target: Compare_CompareTarget.VERSION, version: kv.version - 1 });
+  }
+  // Encoded messages merge when they are joined.
+  return { kind: "txn", message: Buffer.concat([TxnRequest.encode({ compare }), success.view()]) };
+}
+
+function nameOf(key: Uint8Array): string {
+  return Buffer.from(key.buffer, key.byteOffset, key.length).toString("latin1");
 }
 
 /** The grant of a lease that exists has no effect. */
@@ -103,7 +113,7 @@ export function recordedData({ kind, message }: RecordedRequest, id: number): Ui
 
 /** Whether the replay of this entry must make a revision. */
 export function isRecordedRevision({ term, data }: Entry): boolean {
-  return isRecordedTerm(term) && decodeRequest(data).request.kind === "txn";
+  return isRecordedTerm(term) && peekRequest(data).txn !== undefined;
 }
 
 export function digestOf(transaction: Uint8Array, create: CreateDigest): Uint8Array {
@@ -117,11 +127,14 @@ export function recordedEnd(entries: readonly Entry[], create: CreateDigest) {
   let digest: Uint8Array | undefined;
   let revisions = 0;
   for (const { data } of entries.toReversed()) {
-    const { request } = decodeRequest(data);
-    if (request.kind === "txn") {
-      digest ??= digestOf(TxnRequest.encode(request.txn), create);
+    const { txn } = peekRequest(data);
+    if (txn !== undefined) {
+      digest ??= digestOf(txn, create);
       revisions++;
-    } else if (request.kind === "range") {
+      continue;
+    }
+    const { request } = decodeRequest(data);
+    if (request.kind === "range") {
       const { revision, key } = request.range;
       return {
         revision: revision + revisions,

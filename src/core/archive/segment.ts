@@ -6,7 +6,7 @@ import { crc32c } from "../../base/crc32c.ts";
 import { varintBytes } from "../../base/varint.ts";
 import { WireReader } from "../../base/wire-reader.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
-import { decodeRequest, entryAddsLongName } from "../apply/index.ts";
+import { decodeRequest, entryAddsLongName, peekRequest } from "../apply/index.ts";
 import {
   decodeConfChange,
   decodeEntry,
@@ -15,6 +15,7 @@ import {
   encodeEntry,
   entrySize,
 } from "../raft/index.ts";
+import { isRecordedTerm } from "./recorded-log.ts";
 import type { TimeMark } from "./time-marks.ts";
 import type { TimelineId } from "./timeline-id.ts";
 
@@ -61,7 +62,9 @@ export function fingerprintOf(entry: Entry): number {
 }
 
 /** 0 for the entries of a bootstrap or a forced cluster; undefined for a leader's empty entry. */
-export function requestIdOf({ type, data }: Entry): bigint | undefined {
+export function requestIdOf({ type, term, data }: Entry): bigint | undefined {
+  // A recorded delete can have a million operations.
+  if (isRecordedTerm(term)) return peekRequest(data).id;
   if (type === EntryType.confChange) return decodeConfChange(data).id;
   return type === EntryType.normal && data.length > 0 ? decodeRequest(data).id : undefined;
 }

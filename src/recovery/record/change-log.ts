@@ -19,6 +19,7 @@ import { lastValidSnapshot, Wal, type WalOptions } from "../../core/wal/index.ts
 import { decodeMetadata, encodeMetadata, type Identity } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { RESUME_BYTES_MAX, TRACKED_REVISIONS_MAX, WAL_FILES_MAX } from "./limits.ts";
+import { leasesOf } from "./watch-batch.ts";
 
 export interface EntryId {
   readonly index: number;
@@ -89,15 +90,15 @@ export class ChangeLog {
   }
 
   /** Adds the next revision. */
-  add(events: readonly Event[], ttlOf: (lease: bigint) => number): void {
-    const leases = new Set(events.flatMap(({ kv }) => kv?.lease || []));
+  add(events: Iterable<Event>, ttlOf: (lease: bigint) => number): void {
+    const leases = leasesOf(events);
     const request = revisionRequest(events);
     this.#append([...Array.from(leases, (id) => grantRequest(id, ttlOf(id))), request]);
     this.#reach(this.revision + 1, () => digestOf(request.message, createSha256));
   }
 
   /** Whether these are the events of the last revision. If those are unknown, these are recorded. */
-  matchLast(events: readonly Event[]): boolean {
+  matchLast(events: Iterable<Event>): boolean {
     const digest = digestOf(revisionRequest(events).message, createSha256);
     if (this.knowsLastRevision) return equalBytes(digest, this.#digest());
     this.#digest = () => digest;

@@ -2,7 +2,6 @@
 //
 // Fills the change log from one member, until that connection fails.
 
-import type { Event } from "../../api/gen/mvccpb.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
@@ -17,6 +16,7 @@ import { LeaseTtls } from "./lease-ttls.ts";
 import { CHECK_MS, LARGE_BACKLOG, PENDING_BYTES_MAX, STALLED_WATCHES_MAX } from "./limits.ts";
 import { oldestRevision } from "./oldest-revision.ts";
 import { RenewedWatch } from "./renewed-watch.ts";
+import type { Revision } from "./watch-batch.ts";
 
 const CALLER = "record/feed.ts";
 
@@ -67,7 +67,7 @@ export class Feed {
   #isOver = false;
   /** The reads whose revision the log has not reached, oldest first. A watch's deadline limits them. */
   #reads: Read[] = [];
-  #pending = { events: [] as Event[], bytes: 0 };
+  #pending = { revisions: [] as Revision[], bytes: 0 };
   #writing: Promise<void> | undefined;
   /** A compaction, and a revision that the cluster had after it. */
   #compaction: { readonly revision: number; readonly after: number } | undefined;
@@ -104,8 +104,8 @@ export class Feed {
     this.#repeat(() => this.#checkAuth());
     try {
       while (!this.#isOver) {
-        const { events, bytes } = await watch.read();
-        for (const event of events) this.#pending.events.push(event);
+        const { revisions, bytes } = await watch.read();
+        for (const revision of revisions) this.#pending.revisions.push(revision);
         this.#pending.bytes += bytes;
         this.#writing ??= this.#writePending();
         if (this.#pending.bytes > PENDING_BYTES_MAX) await this.#writing;
@@ -220,13 +220,13 @@ export class Feed {
   /** Events that arrive during a lookup of leases share the next one. Never rejects. */
   async #writePending(): Promise<void> {
     try {
-      while (this.#pending.events.length > 0) {
-        const { events } = this.#pending;
-        this.#pending = { events: [], bytes: 0 };
-        const ttlOf = await this.#ttls.lookUp(this.#options.source.client, events);
+      while (this.#pending.revisions.length > 0) {
+        const { revisions } = this.#pending;
+        this.#pending = { revisions: [], bytes: 0 };
+        const ttlOf = await this.#ttls.lookUp(this.#options.source.client, revisions);
         // The lookups may have failed with the connection. The next one reads these events again.
         if (this.#isOver) return;
-        this.#write(events, ttlOf);
+        this.#write(revisions, ttlOf);
       }
     } catch (error) {
       this.end(error);
@@ -235,14 +235,14 @@ export class Feed {
     }
   }
 
-  #write(events: readonly Event[], ttlOf: (lease: bigint) => number): void {
+  #write(revisions: readonly Revision[], ttlOf: (lease: bigint) => number): void {
     const { log, added } = this.#options;
-    for (const [revision, own] of Map.groupBy(events, ({ kv }) => kv?.modRevision ?? 0)) {
+    for (const { number: revision, events } of revisions) {
       // Every revision has an event, so one that is lost shows.
       if (revision > log.revision + Number(this.isVerified))
         this.#skipTo(revision, "the member's watch has omitted some of them");
-      if (revision > log.revision) log.add(own, ttlOf);
-      else if (!log.matchLast(own))
+      if (revision > log.revision) log.add(events, ttlOf);
+      else if (!log.matchLast(events))
         throw new OtherHistory(`it has other changes at revision ${revision}`);
       this.isVerified = true;
     }

@@ -18,6 +18,8 @@ export const HEALTHY_LAG_MS = 15_000;
 
 /** A larger response of the watch leaves a gap, unless `--max-recv-bytes` allows it. */
 export const RESPONSE_BYTES_MAX = 128 * MIB;
+/** From this many events on, a revision keeps only their bytes. */
+export const DECODED_EVENTS_MAX = 1000;
 /** Of events that wait for the TTLs of their leases. Beyond it, the watch is not read. */
 export const PENDING_BYTES_MAX = 4 * MIB;
 /** etcd reads a backlog once for each 1,000 revisions. No call tells its bytes, but the database's size bounds them. */

@@ -8,15 +8,15 @@
 // For example, watch A is opened at 0 s, and B at 10 s, when the cluster is at revision 500. Once A has
 // delivered revision 500, it is canceled, and B continues. B began at the present, so no history is read.
 
-import { WatchRequest, WatchResponse, WatchService } from "../../api/gen/etcdserverpb.ts";
-import type { Event } from "../../api/gen/mvccpb.ts";
+import { WatchRequest, WatchService } from "../../api/gen/etcdserverpb.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import { type Client, statusDetails, WATCH_DEADLINE_MS } from "../../client/index.ts";
 import { ZERO } from "./connect.ts";
+import { type Revision, splitResponse } from "./watch-batch.ts";
 
 /** Whole revisions, in ascending order. */
 export interface Batch {
-  readonly events: readonly Event[];
+  readonly revisions: readonly Revision[];
   readonly bytes: number;
 }
 
@@ -53,10 +53,10 @@ export class RenewedWatch {
         [this.#current, this.#next] = [this.#next ?? this.#current, undefined];
         continue;
       }
-      const events = batch.events.filter(({ kv }) => (kv?.modRevision ?? 0) > this.#received);
-      this.#received = events.at(-1)?.kv?.modRevision ?? this.#received;
+      const revisions = batch.revisions.filter(({ number }) => number > this.#received);
+      this.#received = revisions.at(-1)?.number ?? this.#received;
       if (this.#mayHandOver) this.#current.cancel();
-      if (events.length > 0) return { events, bytes: batch.bytes };
+      if (revisions.length > 0) return { revisions, bytes: batch.bytes };
     }
   }
 
@@ -86,7 +86,8 @@ export class RenewedWatch {
     const next = async () => {
       const { done, value } = await messages.next();
       if (done) throw new Error("the member has ended the watch");
-      return { ...WatchResponse.decode(value), bytes: value.length };
+      const { rest, revisions } = splitResponse(value);
+      return { ...rest, revisions, bytes: value.length };
     };
     const created = await next();
     if (created.canceled) {
