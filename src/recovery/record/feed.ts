@@ -40,6 +40,8 @@ export interface FeedState {
   stalledWatches: number;
   /** Why the next connection must skip to the present, if so. */
   skipReason: string | undefined;
+  /** A revision that may be the one that the member could not send, and is not asked for again. */
+  avoided: number;
 }
 
 export interface FeedOptions {
@@ -112,8 +114,10 @@ export class Feed {
       }
     } catch (error) {
       const code = error instanceof RpcError ? error.code : undefined;
-      if (code === GrpcCode.resourceExhausted && /larger than max/.test(asError(error).message))
+      if (code === GrpcCode.resourceExhausted && /larger than max/.test(asError(error).message)) {
         state.skipReason = "a response of the watch was too large; raise --max-recv-bytes";
+        throw new Error(state.skipReason);
+      }
       if (log.revision > revisionAtStart || this.#reads.length === 0) state.stalledWatches = 0;
       else if (code === GrpcCode.deadlineExceeded && ++state.stalledWatches >= STALLED_WATCHES_MAX)
         state.skipReason = "the member does not send the next revision in time";
@@ -143,9 +147,10 @@ export class Feed {
         "reading a backlog; if its revisions are large, etcd delays its writes meanwhile";
       this.#options.logger.log("warn", CALLER, text, { revisions: backlog });
     }
+    if (state.skipReason !== undefined) state.avoided = log.revision;
     Object.assign(state, { skipReason: undefined }, skips && { stalledWatches: 0 });
     // The last revision is read again, to compare it. Old releases omit the deletes of a compacted one.
-    const repeats = log.revision > oldest;
+    const repeats = log.revision > oldest && log.revision !== state.avoided;
     this.isVerified = !repeats || !log.knowsLastRevision;
     this.#reportReads();
     return repeats ? log.revision : log.revision + 1;

@@ -45,15 +45,18 @@ export class Recorder {
    * has failed, or the first start finds no member, which is usually due to a wrong flag.
    */
   async run(signal: AbortSignal): Promise<void> {
-    const { disk, paths } = this.#options;
+    const { disk, paths, clock } = this.#options;
     if (Wal.exists(disk, paths.wal)) this.recording = new Recording(this.#options);
     try {
       while (!signal.aborted) {
+        const sinceMs = clock.monotonicMs();
         const cause = await this.#followOneMember(signal);
         if (signal.aborted) break;
         if (cause instanceof AccessError || cause instanceof WalError) throw cause;
         const isOther = cause instanceof OtherHistory;
         this.#report(`${isOther ? "the cluster has changed: " : ""}${failureAdvice(cause)}`);
+        // A connection that fails soon after it has caught up must not be repeated without a pause.
+        if (clock.monotonicMs() - sinceMs > RECONNECT_MS_MAX) this.#pauseMs = 0;
         this.#pauseMs = Math.min(Math.max(2 * this.#pauseMs, RECONNECT_MS_MIN), RECONNECT_MS_MAX);
         await delay(this.#pauseMs, undefined, { signal }).catch(() => {});
       }
@@ -77,7 +80,7 @@ export class Recorder {
     let wasCurrent = false;
     const cause = await recording.follow(source, signal, () => {
       wasCurrent = true;
-      [this.problem, this.#pauseMs, this.#logged.text] = [undefined, 0, ""];
+      [this.problem, this.#logged.text] = [undefined, ""];
       const fields = { endpoint: source.endpoint, revision: recording.log.revision };
       logger.log("info", CALLER, "recording the cluster's writes", fields);
     });

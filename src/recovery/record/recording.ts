@@ -45,7 +45,12 @@ export class Recording {
   readonly #snapshots: Snapshots;
   readonly #jobs: BackupJobs;
   readonly #restorable = new RestorableTime();
-  readonly #state: FeedState = { compacted: 1, stalledWatches: 0, skipReason: undefined };
+  readonly #state: FeedState = {
+    compacted: 1,
+    stalledWatches: 0,
+    skipReason: undefined,
+    avoided: 0,
+  };
   readonly #cancelSyncs: Cancel;
   #following: { readonly source: Source; readonly feed: Feed } | undefined;
   /** Gaps that follow each other, as under a write rate that the watch cannot keep up with. */

@@ -131,6 +131,17 @@ test(
   },
 );
 
+test("an oversized last revision is skipped once, and a backup follows", LONG, async () => {
+  const recorded = await RecordedCluster.create([ETCD], FAST);
+  await recorded.start("--max-recv-bytes=200000");
+  await recorded.put("large", "v".repeat(300_000));
+  await recorded.logged("skipped revisions");
+  await recorded.restorable();
+  expect(await sentEvents(recorded)).toBe(1);
+  expect(recorded.log).toMatch(/not recording.*raise --max-recv-bytes/);
+  expect(await recorded.restoredState("latest")).toEqual(await stateOf(recorded.cluster));
+});
+
 test("a frozen snapshot does not block a defragmentation for good", LONG, async () => {
   const recorded = await RecordedCluster.create([ETCD], FAST);
   const { cluster } = recorded;
