@@ -29,6 +29,11 @@ export class AccessError extends Error {
   override readonly name = "AccessError";
 }
 
+/** The cluster's history does not continue the log. */
+export class OtherHistory extends Error {
+  override readonly name = "OtherHistory";
+}
+
 /** A connection to one member, so that a read says something about the watch beside it. */
 export interface Source {
   readonly client: Client;

@@ -11,19 +11,15 @@ import { RpcError, WATCH_BACKLOG_MAX } from "../../client/index.ts";
 import { isBumped } from "../../core/archive/index.ts";
 import { AuthProbe } from "./auth-probe.ts";
 import type { ChangeLog } from "./change-log.ts";
-import { headOf, isDenial, type Source } from "./connect.ts";
+import { headOf, isDenial, OtherHistory, type Source } from "./connect.ts";
 import { LeaseTtls } from "./lease-ttls.ts";
 import { CHECK_MS, LARGE_BACKLOG, PENDING_BYTES_MAX, STALLED_WATCHES_MAX } from "./limits.ts";
 import { oldestRevision } from "./oldest-revision.ts";
 import { RenewedWatch } from "./renewed-watch.ts";
 import type { Revision } from "./watch-batch.ts";
+import type { WitnessFile } from "./witness-file.ts";
 
 const CALLER = "record/feed.ts";
-
-/** The cluster's history does not continue the log. */
-export class OtherHistory extends Error {
-  override readonly name = "OtherHistory";
-}
 
 /** A linearizable read: all writes that were acknowledged when it began are at or below its revision. */
 export interface Read {
@@ -47,6 +43,7 @@ export interface FeedState {
 export interface FeedOptions {
   readonly source: Source;
   readonly log: ChangeLog;
+  readonly witnesses: WitnessFile;
   readonly state: FeedState;
   /** The log has new entries. */
   readonly added: () => void;
@@ -127,7 +124,7 @@ export class Feed {
 
   /** Leaves a gap if the member cannot send the backlog, or should not. */
   async #firstRevision(): Promise<number> {
-    const { source, log, state } = this.#options;
+    const { source, log, state, witnesses } = this.#options;
     const head = await this.#read();
     // Authentication is checked before the backlog is read, since its writes may follow a change of
     // users or roles.
@@ -140,7 +137,10 @@ export class Feed {
           ? "the cluster has compacted them"
           : state.skipReason;
     const skips = reason !== undefined && head > log.revision;
-    if (skips) this.#skipTo(head, reason);
+    if (skips) {
+      witnesses.doubt();
+      this.#skipTo(head, reason);
+    }
     const backlog = head - log.revision;
     if (backlog > LARGE_BACKLOG.revisions && source.dbSize > LARGE_BACKLOG.dbSize) {
       const text =
@@ -241,7 +241,7 @@ export class Feed {
   }
 
   #write(revisions: readonly Revision[], ttlOf: (lease: bigint) => number): void {
-    const { log, added } = this.#options;
+    const { log, witnesses, added } = this.#options;
     for (const { number: revision, events } of revisions) {
       // Every revision has an event, so one that is lost shows.
       if (revision > log.revision + Number(this.isVerified))
@@ -249,6 +249,7 @@ export class Feed {
       if (revision > log.revision) log.add(events, ttlOf);
       else if (!log.matchLast(events))
         throw new OtherHistory(`it has other changes at revision ${revision}`);
+      witnesses.add(revision, events);
       this.isVerified = true;
     }
     added();

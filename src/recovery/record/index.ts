@@ -14,6 +14,7 @@
  * 4. Revisions are consecutive, or the archive has a gap.
  * 5. No file is ahead of the synced WAL.
  * 6. A restore has the cluster's keys, values, revisions, versions and lease IDs, or fails.
+ * 7. After a gap, a backup joins the timeline only if its snapshot shows the same history.
  *
  * Not here: the entries (`core/archive/recorded-log.ts`), the files (`recovery/save`), and flags and
  * signals (`commands/backup`).

@@ -44,6 +44,11 @@ export const RESUME_BYTES_MAX = 16 * MIB;
 /** Files of 64 MB. What the archive lacks when its file is purged becomes a gap. */
 export const WAL_FILES_MAX = 5;
 
+/** With the sample of a snapshot, their file must stay below the 64 KiB of a small file. */
+export const RECENT_WITNESSES_MAX = 1024;
+/** A kill loses the witnesses of this time. */
+export const WITNESS_SAVE_MS = 10_000;
+
 /** A member takes its snapshot when it is asked, so the snapshot's revision is among the next ones. */
 export const TRACKED_REVISIONS_MAX = 100_000;
 /** How long a snapshot waits until the watch has reached its revision. */

@@ -13,8 +13,7 @@ import {
 import { Wal, WalError } from "../../core/wal/index.ts";
 import { AuthProbe } from "./auth-probe.ts";
 import { ChangeLog } from "./change-log.ts";
-import { AccessError, connect, type Source } from "./connect.ts";
-import { OtherHistory } from "./feed.ts";
+import { AccessError, connect, OtherHistory, type Source } from "./connect.ts";
 import { RECONNECT_MS_MAX, RECONNECT_MS_MIN, REPEAT_MS } from "./limits.ts";
 import { Recording, type RecordingOptions, timelineFile } from "./recording.ts";
 
@@ -76,6 +75,8 @@ export class Recorder {
       return cause;
     }
     accept(source, this.recording?.log.identity.clusterId);
+    if (this.recording?.otherHistory !== undefined)
+      await this.#replace(this.recording, source, this.recording.otherHistory);
     const recording = this.recording ?? (await this.#begin(source, undefined));
     let wasCurrent = false;
     const cause = await recording.follow(source, signal, () => {

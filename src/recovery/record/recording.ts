@@ -11,10 +11,11 @@ import type { DataPaths } from "../../member/index.ts";
 import type { BackupConfig } from "../files/index.ts";
 import { BackupJobs, BackupStatus, TimelineFile } from "../save/index.ts";
 import { ChangeLog } from "./change-log.ts";
-import type { Source } from "./connect.ts";
+import { OtherHistory, type Source } from "./connect.ts";
 import { Feed, type FeedState, type Read } from "./feed.ts";
-import { CALM_MS, HEALTHY_LAG_MS, SYNC_MS } from "./limits.ts";
+import { CALM_MS, HEALTHY_LAG_MS, SYNC_MS, WITNESS_SAVE_MS } from "./limits.ts";
 import { Snapshots } from "./snapshots.ts";
+import { WitnessFile } from "./witness-file.ts";
 
 const CALLER = "record/recording.ts";
 
@@ -41,7 +42,10 @@ export class Recording {
   readonly status = new BackupStatus();
   /** The last read whose revision the log has. */
   reached: Read | undefined;
+  /** Set once a snapshot has shown that the cluster does not continue this log. */
+  otherHistory: OtherHistory | undefined;
   readonly #options: RecordingOptions;
+  readonly #witnesses: WitnessFile;
   readonly #snapshots: Snapshots;
   readonly #jobs: BackupJobs;
   readonly #restorable = new RestorableTime();
@@ -51,7 +55,7 @@ export class Recording {
     skipReason: undefined,
     avoided: 0,
   };
-  readonly #cancelSyncs: Cancel;
+  readonly #cancels: readonly Cancel[];
   #following: { readonly source: Source; readonly feed: Feed } | undefined;
   /** Gaps that follow each other, as under a write rate that the watch cannot keep up with. */
   #gaps = { snapshots: 0, lastMs: Number.NEGATIVE_INFINITY, pausedUntilMs: 0 };
@@ -63,11 +67,13 @@ export class Recording {
     const isVerified = (): boolean => this.#following?.feed.isVerified === true;
     this.log = log;
     this.#options = options;
+    this.#witnesses = new WitnessFile(options.disk, paths.wal, log.index === 1);
     this.#snapshots = new Snapshots({
       ...options,
       ...config,
       directory: paths.member,
       log,
+      witnesses: this.#witnesses,
       isVerified,
     });
     this.#jobs = new BackupJobs({
@@ -99,9 +105,13 @@ export class Recording {
     this.#jobs.startArchive();
     this.#jobs.startSchedule();
     // A WAL that has failed also fails the next feed.
-    this.#cancelSyncs = timers.every(SYNC_MS, () => {
-      log.sync().catch((error: unknown) => this.#following?.feed.end(error));
-    });
+    const failed = (error: unknown): void => this.#following?.feed.end(error);
+    const repeat = (ms: number, work: () => unknown): Cancel =>
+      timers.every(ms, () => void Promise.resolve().then(work).catch(failed));
+    this.#cancels = [
+      repeat(SYNC_MS, () => log.sync()),
+      repeat(WITNESS_SAVE_MS, () => this.#witnesses.save()),
+    ];
   }
 
   /** How long ago the log last had all acknowledged writes; infinite before it is known. */
@@ -122,6 +132,7 @@ export class Recording {
       ...this.#options,
       source,
       log: this.log,
+      witnesses: this.#witnesses,
       state: this.#state,
       added: () => this.#jobs.onTurn(),
       skipped: (after, reason) => this.#skipped(after, reason),
@@ -151,10 +162,11 @@ export class Recording {
 
   /** Archives the rest of the log, and closes it. Rejects if the WAL has failed. */
   async stop(): Promise<void> {
-    this.#cancelSyncs();
+    for (const cancel of this.#cancels) cancel();
     try {
       await this.log.sync();
       this.#jobs.onTurn();
+      this.#witnesses.save();
     } finally {
       await Promise.all([this.#jobs.stop(), this.#snapshots.stop()]);
       this.log.close();
@@ -165,9 +177,7 @@ export class Recording {
     const { clock, logger } = this.#options;
     const revisions = `${after + 1}-${this.log.revision}`;
     const text = "skipped revisions, so the archive has a gap; a new backup follows";
-    const advice =
-      "a gap can hide a restore or a loss of data: if the cluster has had one, copy the earlier backups before they expire";
-    logger.log("warn", CALLER, text, { revisions, reason, "next-step": advice });
+    logger.log("warn", CALLER, text, { revisions, reason });
     if (clock.monotonicMs() - this.#gaps.lastMs > CALM_MS) this.#gaps.snapshots = 0;
     this.#gaps.lastMs = clock.monotonicMs();
     this.#jobs.onRestored();
@@ -177,7 +187,13 @@ export class Recording {
     const { config, clock } = this.#options;
     if (this.#following === undefined) throw new Error("no member is connected");
     const isAfterGap = this.status.lacksSnapshot;
-    const snapshot = await this.#snapshots.open(this.#following.source);
+    const snapshot = await this.#snapshots.open(this.#following.source).catch((error: unknown) => {
+      if (error instanceof OtherHistory) {
+        this.otherHistory = error;
+        this.#following?.feed.end(error);
+      }
+      throw error;
+    });
     if (!isAfterGap) return snapshot;
     const pauseMs = Math.min(snapshotPauseMs(++this.#gaps.snapshots), config.intervalMs);
     this.#gaps.pausedUntilMs = clock.monotonicMs() + pauseMs;

@@ -20,12 +20,14 @@ import type { BackupChunk } from "../save/index.ts";
 import type { EntryId } from "./change-log.ts";
 import { headOf } from "./connect.ts";
 import { CHUNK_BYTES } from "./limits.ts";
+import { sampleOf, testimonyOf, type Witness } from "./witnesses.ts";
 
 export interface Download {
   readonly options: ClientOptions;
   readonly clusterId: bigint;
   readonly timeoutMs: number;
   readonly path: string;
+  readonly witnesses: readonly Witness[];
 }
 
 const HASH_BYTES = 32;
@@ -33,8 +35,8 @@ const HASH_BYTES = 32;
 let file: DiskFile | undefined;
 let chunks: AsyncGenerator<BackupChunk> | undefined;
 
-/** Returns what only the file knows: its revision, and whether it has authentication enabled. */
-async function download({ options, clusterId, timeoutMs, path }: Download) {
+/** Returns what only the file knows: its revision, its history, and whether it has authentication enabled. */
+async function download({ options, clusterId, timeoutMs, path, witnesses }: Download) {
   const disk = new NodeDisk();
   file = disk.open(path, "create", FILE_MODE);
   // The copy is not encrypted. Without a name, it does not outlast this thread, or a kill.
@@ -59,7 +61,13 @@ async function download({ options, clusterId, timeoutMs, path }: Download) {
   }
   const reader = new BoltReader(file);
   const isEnabled = reader.bucket("auth")?.get(AUTH_KEYS.enabled)?.[0] === 1;
-  return { revision: readRevisions(reader).current, isEnabled };
+  const revision = readRevisions(reader).current;
+  return {
+    revision,
+    isEnabled,
+    testimony: testimonyOf(witnesses, reader),
+    sample: sampleOf(reader),
+  };
 }
 
 async function receive(client: Client, target: DiskFile, timeoutMs: number): Promise<void> {

@@ -12,12 +12,14 @@ import { diskSpace } from "../../platform/disk-space.ts";
 import { WorkerThread } from "../../platform/worker-thread.ts";
 import type { BackupChunk, BackupSource } from "../save/index.ts";
 import type { ChangeLog, EntryId } from "./change-log.ts";
-import { headOf, type Source, soon } from "./connect.ts";
+import { headOf, OtherHistory, type Source, soon } from "./connect.ts";
 import { NURSERY_MIB, PLACE_MS_MAX, SYNC_MS } from "./limits.ts";
 import type { SnapshotCalls } from "./snapshot-thread.ts";
+import type { WitnessFile } from "./witness-file.ts";
 
 export interface SnapshotsOptions {
   readonly log: ChangeLog;
+  readonly witnesses: WitnessFile;
   /** Where a snapshot is until it has been saved. */
   readonly directory: string;
   readonly recipients: readonly string[];
@@ -44,8 +46,9 @@ export class Snapshots {
     return this.#thread?.isRunning ? 0 : this.dbSize;
   }
 
+  /** Rejects with `OtherHistory` unless the snapshot continues the earlier backups. */
   async open({ client, options, clusterId }: Source): Promise<BackupSource> {
-    const { log, directory, recipients } = this.#options;
+    const { log, witnesses, directory, recipients } = this.#options;
     // This renews an expired token, which the status of etcd 3.5 rejects with an error of its own.
     await headOf(client);
     this.dbSize = (await client.call(MaintenanceService.status, {}, soon())).dbSize;
@@ -59,11 +62,14 @@ export class Snapshots {
     const close = (): void => void thread.stop().catch(() => {});
     this.#thread = thread;
     try {
-      const { term } = log;
+      const [{ term }, { doubts }] = [log, witnesses];
       log.trackPositions();
       const [timeoutMs, path] = [snapshotTimeoutMs(this.dbSize), join(directory, "download.db")];
-      const download = { options, clusterId, timeoutMs, path };
-      const { revision, isEnabled } = await thread.call("download", download);
+      const download = { options, clusterId, timeoutMs, path, witnesses: witnesses.all };
+      const { revision, isEnabled, testimony, sample } = await thread.call("download", download);
+      const objection = witnesses.objectionTo(testimony);
+      if (objection !== undefined) throw new OtherHistory(objection);
+      if (witnesses.doubts === doubts) witnesses.confirm(sample);
       // A restore reports the term's state as the file's, and the probe can miss a change.
       if (isEnabled !== hasAuthentication(term)) {
         if (log.term === term) log.raiseTerm(termAfter(term, { revision: undefined, isEnabled }));

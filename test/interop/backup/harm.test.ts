@@ -74,6 +74,7 @@ test.each(["SIGSTOP", "SIGKILL"] as const)(
 
 test("a backlog that was compacted is a gap", LONG, async () => {
   const recorded = await RecordedCluster.create([ETCD]);
+  await recorded.put("lasting", "1");
   await recorded.start();
   await recorded.stop();
   const lost = await recorded.put("a", "1");
@@ -226,6 +227,7 @@ test.runIf(mounts)(
     const disk = await volume(400e6);
     const recorded = await RecordedCluster.create([ETCD], FAST);
     recorded.dataDir = join(disk.path, "backup");
+    await recorded.put("lasting", "1");
     await recorded.start();
     await disk.fill();
     await write(recorded, 2000, 100_000);

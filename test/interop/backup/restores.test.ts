@@ -272,3 +272,36 @@ test("a cluster that was rolled back or wiped starts a timeline", LONG, async ()
   for (const [at, state] of [first, second].entries())
     expect(await recorded.restoredState("latest", timelines[at] ?? "")).toEqual(state);
 });
+
+test.each([
+  ["wiped", "it has none of the keys"],
+  ["rolled back", "it has another change at revision 3"],
+])("a cluster that was %s during a compacted gap starts a timeline", LONG, async (how, reason) => {
+  const recorded = await RecordedCluster.create([ETCD], { hasDefaultTimeouts: true });
+  const { cluster } = recorded;
+  const [{ dataDir }, copy] = [cluster.member(0), join(tempDir(), "copy")];
+  await recorded.put("lasting", "1");
+  await cluster.kill(0, "SIGTERM");
+  cpSync(dataDir, copy, { recursive: true });
+  await cluster.run(0);
+  await recorded.start();
+  await recorded.put("precious", "1");
+  await recorded.restorable();
+  await recorded.stop();
+  const state = await stateOf(cluster);
+  const [backup = ""] = globSync(join(recorded.backups, "*.db"));
+  const timeline = readRecord(new NodeDisk(), recorded.backups, basename(backup))?.timeline;
+
+  await cluster.kill(0, "SIGTERM");
+  rmSync(dataDir, { recursive: true });
+  if (how !== "wiped") cpSync(copy, dataDir, { recursive: true });
+  await cluster.run(0);
+  for (const value of "1234") await recorded.put(how === "wiped" ? "k" : value, value);
+  await recorded.compact();
+  recorded.begin("--backup-interval=1s", "--backup-keep=1");
+  await recorded.logged("restored or replaced");
+  expect(recorded.log).toContain(reason);
+  await expect.poll(() => recorded.log.split("made a backup").length, POLL).toBeGreaterThan(3);
+  expect((await recorded.restore("latest")).status).toBe(1);
+  expect(await recorded.restoredState(state.revision, `--timeline=${timeline}`)).toEqual(state);
+});
