@@ -38,8 +38,8 @@ async function acquire(directory: string): Promise<FileLock> {
 
 /**
  * Locks the member directory for this process: refuses if an etcd has its log or database locked,
- * then excludes other processes of this program. An etcd that is started later does not notice this
- * lock. Tries again for as long as `waits` says so. Throws a `LockHeldError`, or a `DiskError` if it
+ * then excludes other processes of this program. An etcd that is started later notices only the
+ * lock on the WAL, which comes later. Tries again for as long as `waits` says so. Throws a `LockHeldError`, or a `DiskError` if it
  * cannot check.
  */
 export async function lockMemberDirectory(

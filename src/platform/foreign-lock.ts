@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Finds locks of other programs. etcd locks its WAL segments (open file description locks) and its
-// database (flock); Node can take neither kind, but Linux lists both.
+// database (flock); Linux lists both kinds. Node can take one only through `node:ffi`.
 
 import fs from "node:fs";
+import { foreignFunctions } from "./c-library.ts";
 import { deviceNumbers } from "./device-numbers.ts";
 
 const LOCK_TABLE = "/proc/locks";
@@ -129,4 +130,20 @@ export function findForeignLock(paths: readonly string[]): ForeignLock | undefin
 /** Whether `findForeignLock` can find anything on this system. */
 export function canFindForeignLocks(): boolean {
   return fs.existsSync(LOCK_TABLE);
+}
+
+const F_OFD_SETLK = 37;
+/** `struct flock` on 64-bit Linux: `F_WRLCK`, then zeros for the whole file. */
+const WRITE_LOCK = Uint16Array.from({ length: 16 }, (_, at) => (at === 0 ? 1 : 0));
+let fcntl: ((descriptor: number, command: number, lock: Uint16Array) => unknown) | undefined;
+
+/**
+ * Takes etcd's kind of lock on a file, until the descriptor is closed. Does nothing before Node 26, or
+ * if the file system has no such locks: the lock of the data directory still excludes etcdx there.
+ */
+export function lockAsEtcd(descriptor: number): void {
+  if (process.platform !== "linux" || !process.arch.endsWith("64")) return;
+  const definition = { arguments: ["int32", "int32", "buffer"], return: "int32" } as const;
+  fcntl ??= foreignFunctions()?.dlopen(null, { fcntl: definition }).functions.fcntl;
+  fcntl?.(descriptor, F_OFD_SETLK, WRITE_LOCK);
 }

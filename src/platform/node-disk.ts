@@ -25,6 +25,7 @@ import { FILE_MODE } from "../base/file-modes.ts";
 import { invariant } from "../base/invariant.ts";
 import { syncPath, syncPathAsync } from "../base/sync-path.ts";
 import { ZeroBlocks } from "../base/zero-blocks.ts";
+import { lockAsEtcd } from "./foreign-lock.ts";
 import { makeDirectories } from "./make-directories.ts";
 import { type WriteJob, WriteThread } from "./write-thread.ts";
 
@@ -215,6 +216,10 @@ class NodeFile implements DiskFile {
   #settled(): void {
     this.#inFlight--;
     if (this.#closed && this.#inFlight === 0) this.#release();
+  }
+
+  lock(): void {
+    lockAsEtcd(this.#open("stat"));
   }
 
   size(): number {

@@ -142,8 +142,11 @@ test("a member that was forced into its own cluster is a split brain", {
   await cluster.lead(0);
   await cluster.cutOff(2);
   await cluster.kill(2, "SIGTERM");
+  // A member refuses the flag while the others respond.
+  for (const at of [0, 1]) await cluster.kill(at, "SIGTERM");
   await cluster.begin(2, ["--force-new-cluster"]);
   await cluster.until("its own leader", async () => (await cluster.status(2)).leader || undefined);
+  await Promise.all([0, 1].map((at) => cluster.run(at)));
   for (const endpoints of [cluster.endpoints, cluster.endpoints.slice(1).reverse()])
     expect((await doctor(endpoints)).problems).toContain(
       "the endpoints belong to 2 different clusters",

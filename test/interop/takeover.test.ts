@@ -4,7 +4,7 @@
 
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import {
   distributionCommand,
   etcdxCommand,
@@ -67,3 +67,22 @@ test.for(cases)(
 async function start(dataDir: string, ports: ServerProcess["ports"]): Promise<ServerProcess> {
   return ServerProcess.start(etcdx as ServerCommand, { dataDir, ports });
 }
+
+test("etcd does not start on the directory of a running member, also after a new segment", async () => {
+  const [etcd = etcdx] = programs;
+  const dataDir = tempDir();
+  const member = await ServerProcess.start(etcdx, { dataDir });
+  onTestFinished(() => member.dispose());
+  const segments = () =>
+    readdirSync(join(dataDir, "member/wal")).filter((name) => name.endsWith(".wal"));
+  for (const count of [1, 2]) {
+    while (segments().length < count) await put(member, "k", "v".repeat(1_000_000));
+    const other = await ServerProcess.runToEnd(etcd, { dataDir });
+    expect(other.log).toContain("file already locked");
+  }
+  await put(member, "k", "last");
+  await member.kill("SIGKILL");
+  const again = await ServerProcess.start(etcdx, { dataDir, ports: member.ports });
+  onTestFinished(() => again.dispose());
+  await put(again, "k", "after a restart");
+});

@@ -76,8 +76,8 @@ export async function fill(server: ServerProcess): Promise<number> {
 }
 
 /** Puts one more key. */
-export async function put(server: ServerProcess, key: string): Promise<void> {
+export async function put(server: ServerProcess, key: string, value = "after"): Promise<void> {
   const client = new GrpcClient(server.endpoint);
-  await client.unary(KVService.put, { key: bytes(key), value: bytes("after") });
+  await client.unary(KVService.put, { key: bytes(key), value: bytes(value) });
   client.close();
 }

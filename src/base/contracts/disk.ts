@@ -68,6 +68,8 @@ export interface DiskFile {
    */
   fillZeros(position: number, length: number): Promise<void>;
   size(): number;
+  /** Until `close`, keeps etcd from opening this file as a WAL segment, where the platform can. */
+  lock?(): void;
   /** Takes effect once the operations in flight have settled; later calls are an error. */
   close(): void;
 }

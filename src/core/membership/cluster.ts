@@ -27,6 +27,14 @@ export function storedClusterVersion(backend: Pick<Backend, "get">): string | un
   return version && textDecoder.decode(version);
 }
 
+export function storedMembers(backend: Pick<Backend, "forEach">): Member[] {
+  const members: Member[] = [];
+  backend.forEach("members", (_key, value) => {
+    members.push(decodeMember(textDecoder.decode(value)));
+  });
+  return members;
+}
+
 /**
  * The members of the cluster, stored in the buckets `members`, `members_removed` and `cluster` and
  * mirrored in memory. Only apply changes them.
@@ -51,10 +59,7 @@ export class ClusterMembership {
     const backend = this.#backend;
     this.#members.clear();
     this.#removed.clear();
-    backend.forEach("members", (_key, value) => {
-      const member = decodeMember(textDecoder.decode(value));
-      this.#members.set(member.id, member);
-    });
+    for (const member of storedMembers(backend)) this.#members.set(member.id, member);
     backend.forEach("members_removed", (key) => {
       this.#removed.add(BigInt(`0x${textDecoder.decode(key)}`));
     });

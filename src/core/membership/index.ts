@@ -20,7 +20,7 @@ export {
   type MemberChange,
   type MembershipRefusal,
 } from "./change.ts";
-export { ClusterMembership, storedClusterVersion } from "./cluster.ts";
+export { ClusterMembership, storedClusterVersion, storedMembers } from "./cluster.ts";
 export {
   type ClusterVersions,
   type DowngradeRefusal,

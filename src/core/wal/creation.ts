@@ -14,6 +14,8 @@ export interface WalOptions {
   readonly segmentBytes?: number;
   /** Whether `commit` records how far the WAL is synced, see synced-end.ts. */
   readonly recordsSyncedEnd?: boolean;
+  /** Whether the last segment is locked, without which etcd does not start on the WAL. */
+  readonly locksSegments?: boolean;
 }
 
 /** The first records of a new log. */

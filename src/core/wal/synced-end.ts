@@ -76,7 +76,8 @@ export function lostSyncedRecords(
 
 export function lostRecordsError(file: string, offset: number, synced: WalPosition): WalError {
   const problem = `the WAL ends here, but it was synced up to offset ${synced.offset} of file number ${synced.sequence}`;
-  return new WalError("corrupt", { file, offset }, { problem, fix: FIX_CORRUPTION });
+  const fix = `${FIX_CORRUPTION}, or start once with --force-new-cluster to go on without the lost writes`;
+  return new WalError("corrupt", { file, offset }, { problem, fix });
 }
 
 /** A file that is missing or invalid says nothing: a power failure may leave it so. */

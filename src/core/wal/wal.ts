@@ -68,6 +68,7 @@ export class Wal {
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #segmentBytes: number;
+  readonly #locksSegments: boolean;
   readonly #metadata: Uint8Array;
   readonly #encoder: RecordEncoder;
   readonly #preparer: SegmentPreparer;
@@ -103,6 +104,8 @@ export class Wal {
     this.#segments = [...listSegments(disk, directory)];
     this.#heldSequence = state.segments[0]?.sequence ?? 0;
     this.#file = state.file;
+    this.#locksSegments = options.locksSegments === true;
+    if (this.#locksSegments) state.file.lock?.();
     this.#offset = state.offset;
     this.#filledBytes = state.offset;
     this.#encoder = new RecordEncoder(state.crc);
@@ -446,6 +449,7 @@ export class Wal {
     const index = this.#lastIndex + 1;
     this.#segments.push({ name: segmentName(sequence, index), sequence, index });
     this.#file = next;
+    if (this.#locksSegments) next.lock?.();
     this.#filledBytes = filledBytes;
     this.#beginSegment();
     return { old, next, path };

@@ -25,7 +25,7 @@ import {
 } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import type { TraceSources } from "../http/index.ts";
-import { bootstrapMode, PeerRejoining } from "../peers/index.ts";
+import { bootstrapMode, fetchCluster, PeerRejoining } from "../peers/index.ts";
 import type { Tracing } from "../tracing/index.ts";
 import { type Assembly, assemble } from "./assembly.ts";
 import { Cleanup } from "./cleanup.ts";
@@ -49,6 +49,8 @@ const DRAIN_TIMEOUT_MS = 5000;
 const STOP_LOG_MS = 3000;
 /** How long a new voter waits for its vote before it serves clients as a learner. */
 const VOTE_MS_MAX = 10_000;
+/** How long a forced start waits for a sign that another member runs. */
+const RUNNING_PEER_MS_MAX = 3000;
 /** Time between the removal of this member and its end. */
 const LEAVE_MS = 1000;
 
@@ -249,12 +251,13 @@ export class MemberRun {
     const opened = await openMember(disk, paths, {
       bootstrapMode: bootstrapMode(this.#ports.client, this.#config, logger),
       forceNewCluster: this.#config.forceNewCluster,
-      followerCommit: this.#config.followerCommit,
+      clusterAt: async (urls) =>
+        (await fetchCluster(this.#ports.client, urls, RUNNING_PEER_MS_MAX, () => {}))?.clusterId,
       rejoining: this.#rejoining,
       learnersMax: this.#config.maxLearners,
       logger,
       // Without syncs, the recorded end could reach the disk before the records.
-      wal: { ...wal, recordsSyncedEnd: this.#config.rejoin && !this.#config.unsafeNoFsync },
+      wal: { ...wal, recordsSyncedEnd: !this.#config.unsafeNoFsync, locksSegments: true },
     });
     this.#cleanup.add(() => opened.backend.close(), "the flush of the key index");
     this.#cleanup.add(() => opened.state.wal.close(), "the WAL");

@@ -9,7 +9,7 @@ import { CorruptionError, openMemoryBackend } from "../../core/backend/index.ts"
 import { needsWholeCheck } from "../../core/startup/index.ts";
 import { WalError, type WalOptions } from "../../core/wal/index.ts";
 import { rescue } from "./check-position.ts";
-import { checkStore, memberIdsIn, type StoredState } from "./check-store.ts";
+import { checkStore, type StoredState } from "./check-store.ts";
 import { crashCount, resetCrashCount } from "./crash-count.ts";
 import { CorruptDataDirError, type DataPaths } from "./data-dir.ts";
 import { markerText, removeMarker } from "./marker-files.ts";
@@ -20,8 +20,6 @@ const CALLER = "bootstrap/check-data.ts";
 export interface CheckDataOptions {
   /** Whether peers may replace the data. If not, the member starts whenever that is safe. */
   readonly mayRejoin: boolean;
-  /** Whether it may have peers although they cannot replace the data now. */
-  readonly mayHavePeers?: boolean | undefined;
   /** Whether to use a store that is known to be corrupt, if the pages that lead to its rows are not. */
   readonly toleratesCorruption?: boolean;
   readonly forceNewCluster?: boolean | undefined;
@@ -34,14 +32,19 @@ export interface CheckDataOptions {
  * and other errors if they cannot be read; neither is changed then.
  */
 export function checkData(disk: Disk, paths: DataPaths, options: CheckDataOptions): OpenedLog {
-  const { mayRejoin, mayHavePeers = mayRejoin, forceNewCluster = false, logger, wal } = options;
+  const { forceNewCluster = false, logger, wal } = options;
   const stored = examineStore(disk, paths, options) ?? openMemoryBackend();
   const { consistentIndex } = stored.boundary;
   try {
     const start = logStart(disk, paths);
     checkVersions(paths, stored, logger);
-    const isAlone = forceNewCluster || (!mayHavePeers && memberIdsIn(stored).length <= 1);
-    return openLog(disk, paths, { start, consistentIndex, isAlone }, logger, wal);
+    return openLog(
+      disk,
+      paths,
+      { start, consistentIndex, mayLoseEnd: forceNewCluster },
+      logger,
+      wal,
+    );
   } catch (cause) {
     if (!(cause instanceof WalError) || cause.code === "unusable") throw cause;
     const remedy = consistentIndex > 0 ? `; ${rescue(paths.store)}` : "";

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { type Logger, silentLogger } from "../../base/contracts/logger.ts";
+import { silentLogger } from "../../base/contracts/logger.ts";
 import { openMemoryBackend } from "../../core/backend/index.ts";
 import { MemoryDisk } from "../../core/backend/memory.ts";
 import {
@@ -14,8 +14,9 @@ import {
   encoded,
 } from "../../core/raft/index.ts";
 import { confChangeOf, memberChangeOf } from "../../core/replica/index.ts";
+import { decodeMetadata } from "../../member/index.ts";
 import { dataPaths } from "./data-dir.ts";
-import { forceNewCluster } from "./force-new-cluster.ts";
+import { forceNewCluster, rejectIfQuorumRuns } from "./force-new-cluster.ts";
 import { foundMember, logStart, type OpenedLog, openLog } from "./member-state.ts";
 
 const PATHS = dataPaths("/d", undefined);
@@ -40,27 +41,19 @@ function reopened(disk: SimDisk, consistentIndex: number): OpenedLog {
   return openLog(disk, PATHS, place, silentLogger);
 }
 
-test("what was not committed is replaced by the removal of the others", () => {
+test("the removal of the others follows the last entry, and is durable", () => {
   const disk = new SimDisk();
   const log = openLogOfThree(disk, 6);
-  const warnings: string[] = [];
-  const write: Logger["log"] = (level, _, text) => void (level === "warn" && warnings.push(text));
-  const forced = forceNewCluster(log, openMemoryBackend(), {
-    logger: { enabled: () => true, log: write },
-  });
-  expect(warnings).toEqual([
-    "discarded entries whose writes may have been acknowledged",
-    "--force-new-cluster removes all other members at each start",
-  ]);
-  const changes = forced.entries.slice(6).map(({ type, index, term, data }) => {
+  const forced = forceNewCluster(log, openMemoryBackend(), silentLogger);
+  const changes = forced.entries.slice(LAST).map(({ type, index, term, data }) => {
     expect(type).toBe(EntryType.confChange);
     return { index, term, kind: memberChangeOf(decodeConfChange(data)).kind };
   });
   expect(changes).toEqual([
-    { index: 7, term: 4, kind: "remove" },
-    { index: 8, term: 4, kind: "remove" },
+    { index: 10, term: 4, kind: "remove" },
+    { index: 11, term: 4, kind: "remove" },
   ]);
-  expect(forced.hardState.commit).toBe(8);
+  expect(forced.hardState.commit).toBe(11);
   log.wal.close();
   disk.crash({ seed: 1 });
   const again = reopened(disk, 0);
@@ -74,9 +67,7 @@ test("a member that its store does not know is refused, and its WAL stays", () =
   const backend = openMemoryBackend();
   const log = openLogOfThree(new SimDisk(), 3);
   backend.setConsistentIndex(8, 4);
-  expect(() => forceNewCluster(log, backend, { logger: silentLogger })).toThrow(
-    "is not part of its cluster",
-  );
+  expect(() => forceNewCluster(log, backend, silentLogger)).toThrow("is not part of its cluster");
   expect(log.entries).toHaveLength(LAST);
 });
 
@@ -89,20 +80,25 @@ test.for<[string, ((own: bigint) => Entry) | undefined]>([
   ["the end of the WAL", undefined],
   ["the member's own removal", removal],
   ["an entry whose term is not stored", () => ({ ...removal(1n), term: 5 })],
-])("with --follower-commit, uncommitted entries stay up to %s", ([, more]) => {
+])("uncommitted entries stay up to %s", ([, more]) => {
   const log = openLogOfThree(new SimDisk(), 6, more);
-  const options = { logger: silentLogger, followerCommit: true };
-  const { entries, hardState } = forceNewCluster(log, openMemoryBackend(), options);
+  const { entries, hardState } = forceNewCluster(log, openMemoryBackend(), silentLogger);
   expect(entries.slice(0, LAST)).toEqual(log.entries.slice(0, LAST));
   expect([entries.length, hardState.commit]).toEqual([LAST + 2, LAST + 2]);
 });
 
-test("a WAL without uncommitted entries gets no warning of lost writes", () => {
-  const texts: string[] = [];
-  const logger: Logger = { enabled: () => true, log: (_level, _, text) => texts.push(text) };
-  forceNewCluster(openLogOfThree(new SimDisk(), LAST), openMemoryBackend(), { logger });
-  expect(texts).toEqual([
-    "forcing restart member",
-    "--force-new-cluster removes all other members at each start",
-  ]);
+test.for([
+  { own: ["b", "c"], foreign: [], isRefused: true },
+  { own: ["b"], foreign: [], isRefused: false },
+  { own: ["a", "b"], foreign: ["c"], isRefused: false },
+])("with $own in its cluster and $foreign in another, refused: $isRefused", async (running) => {
+  const log = openLogOfThree(new SimDisk(), LAST);
+  const { clusterId } = decodeMetadata(log.metadata);
+  const check = rejectIfQuorumRuns(log, openMemoryBackend(), async ([url = ""]) => {
+    const { hostname } = new URL(url);
+    if (running.own.some((name) => name === hostname)) return clusterId;
+    return running.foreign.some((name) => name === hostname) ? clusterId + 1n : undefined;
+  });
+  if (running.isRefused) await expect(check).rejects.toThrow("etcdx util recover --force");
+  else await expect(check).resolves.toBeUndefined();
 });

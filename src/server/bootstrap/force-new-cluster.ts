@@ -1,8 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Logger } from "../../base/contracts/logger.ts";
+import { majorityOf } from "../../base/majority.ts";
 import type { Backend } from "../../core/backend/index.ts";
-import { ClusterMembership, formatId, type MemberChange } from "../../core/membership/index.ts";
+import {
+  formatId,
+  type Member,
+  type MemberChange,
+  storedMembers,
+} from "../../core/membership/index.ts";
 import {
   decodeConfChange,
   type Entry,
@@ -12,6 +18,7 @@ import {
 } from "../../core/raft/index.ts";
 import { confChangeOf, memberChangeOf } from "../../core/replica/index.ts";
 import { decodeMetadata } from "../../member/index.ts";
+import type { StoredState } from "./check-store.ts";
 import { DataDirError } from "./data-dir.ts";
 import type { OpenedLog } from "./member-state.ts";
 
@@ -19,22 +26,18 @@ const CALLER = "bootstrap/force-new-cluster.ts";
 
 /**
  * Appends changes to the WAL that leave this member alone in its cluster, for one that has lost the
- * others permanently. Uncommitted entries are dropped, since the others may have decided otherwise.
- * With `followerCommit` they stay: a follower may have acknowledged them to its clients.
+ * others permanently. Entries above the commit index stay: that index is stored late, so their writes
+ * may have been acknowledged.
  */
-export function forceNewCluster(
-  opened: OpenedLog,
-  backend: Backend,
-  { logger, followerCommit }: { readonly logger: Logger; readonly followerCommit?: boolean },
-): OpenedLog {
+export function forceNewCluster(opened: OpenedLog, backend: Backend, logger: Logger): OpenedLog {
   const { wal, hardState, start } = opened;
   const { consistentIndex } = backend.boundary;
   const { memberId } = decodeMetadata(opened.metadata);
   const known = Math.max(hardState.commit, start.index, consistentIndex);
-  const commit = followerCommit === true ? lastKeptIndex(opened, known, memberId) : known;
+  const commit = lastKeptIndex(opened, known, memberId);
   const committed = opened.entries.filter(({ index }) => index <= commit);
   const later = committed.filter(({ index }) => index > consistentIndex);
-  const changes = changesToBeAlone(memberId, learnersById(backend, later));
+  const changes = changesToBeAlone(memberId, membersAfter(backend, later));
   const entries = changes.map((change, position): Entry => {
     const data = encoded(encodeConfChange, confChangeOf(0n, change));
     const index = commit + 1 + position;
@@ -50,11 +53,6 @@ export function forceNewCluster(
     "discarded-entries": opened.entries.length - committed.length,
     "removed-members": changes.filter(({ kind }) => kind === "remove").length,
   });
-  if (committed.length < opened.entries.length) {
-    logger.log("warn", CALLER, "discarded entries whose writes may have been acknowledged", {
-      "next-step": `check your clients' writes after entry ${commit}; if the cluster had other members, util recover on their directories keeps such entries`,
-    });
-  }
   logger.log("warn", CALLER, "--force-new-cluster removes all other members at each start", {
     "next-step": "remove the flag before the next start, then add members",
   });
@@ -75,29 +73,53 @@ function lastKeptIndex({ entries, hardState }: OpenedLog, commit: number, own: b
 }
 
 /** The members, voters and learners, after these entries are applied. */
-function learnersById(backend: Backend, entries: readonly Entry[]): Map<bigint, boolean> {
-  const members = new ClusterMembership(backend).members();
-  const learners = new Map(members.map(({ id, isLearner }) => [id, isLearner]));
+function membersAfter(stored: StoredState, entries: readonly Entry[]): Map<bigint, Member> {
+  const members = new Map(storedMembers(stored).map((member) => [member.id, member]));
   for (const { type, data } of entries) {
     if (type !== EntryType.confChange) continue;
     const change = memberChangeOf(decodeConfChange(data));
-    if (change.kind === "add") learners.set(change.member.id, change.member.isLearner);
-    else if (change.kind === "promote") learners.set(change.id, false);
-    else if (change.kind === "remove") learners.delete(change.id);
+    if (change.kind === "add") members.set(change.member.id, change.member);
+    else if (change.kind === "remove") members.delete(change.id);
+    else if (change.kind === "promote") {
+      const learner = members.get(change.id);
+      if (learner !== undefined) members.set(change.id, { ...learner, isLearner: false });
+    }
   }
-  return learners;
+  return members;
+}
+
+/** The ID of the cluster that runs at a member's peer URLs; undefined without a response. */
+export type ClusterAt = (peerUrls: readonly string[]) => Promise<bigint | undefined>;
+
+/** The others would go on as a second cluster, or exit when this member tells them of their removal. */
+export async function rejectIfQuorumRuns(
+  { metadata, entries }: OpenedLog,
+  stored: StoredState,
+  clusterAt: ClusterAt,
+): Promise<void> {
+  const { memberId, clusterId } = decodeMetadata(metadata);
+  const later = entries.filter(({ index }) => index > stored.boundary.consistentIndex);
+  const voters = [...membersAfter(stored, later).values()].filter(({ isLearner }) => !isLearner);
+  const others = voters.filter(({ id }) => id !== memberId);
+  const found = await Promise.all(others.map(({ peerUrls }) => clusterAt(peerUrls)));
+  const running = others.filter((_, at) => found[at] === clusterId);
+  if (running.length < majorityOf(voters.length)) return;
+  throw new DataDirError(
+    `--force-new-cluster: a quorum of this member's cluster is running, at ${running.flatMap(({ peerUrls }) => peerUrls).join(", ")}; ` +
+      "remove the flag to start as their member, or stop them; for a separate cluster from this data, run etcdx util recover --force",
+  );
 }
 
 /** There must always be a voter, so this member becomes one before the others are removed. */
-function changesToBeAlone(own: bigint, learners: ReadonlyMap<bigint, boolean>): MemberChange[] {
-  const isLearner = learners.get(own);
+function changesToBeAlone(own: bigint, members: ReadonlyMap<bigint, Member>): MemberChange[] {
+  const isLearner = members.get(own)?.isLearner;
   if (isLearner === undefined) {
     throw new DataDirError(
       `--force-new-cluster: member ${formatId(own)} is not part of its cluster: it was ` +
         "removed, or never joined; create a new cluster with etcdutl snapshot restore",
     );
   }
-  const others = [...learners.keys()].filter((id) => id !== own).sort((a, b) => (a < b ? -1 : 1));
+  const others = [...members.keys()].filter((id) => id !== own).sort((a, b) => (a < b ? -1 : 1));
   return [
     ...(isLearner ? [{ kind: "promote", id: own } as const] : []),
     ...others.map((id) => ({ kind: "remove", id }) as const),

@@ -154,8 +154,8 @@ export interface OpenedLog extends OpenedWal {
 interface LogPlace {
   readonly start: SnapshotMark;
   readonly consistentIndex: number;
-  /** No other member relies on what this one has acknowledged, so it may start without some of it. */
-  readonly isAlone?: boolean;
+  /** An operator has asked for a start, even without synced records that the disk has lost. */
+  readonly mayLoseEnd?: boolean;
 }
 
 /**
@@ -178,7 +178,7 @@ export function openLog(
       checkEnd(paths, Math.max(hardState.commit, start.index), last);
     if (misplaced !== undefined) throw misplaced;
     if (loss === undefined) return;
-    if (place.isAlone !== true) throw loss;
+    if (place.mayLoseEnd !== true) throw loss;
     const fields = { path: loss.file, offset: loss.offset, error: loss.problem };
     logger.log(
       "warn",

@@ -12,6 +12,7 @@ import {
   corruptionIn,
   markStore,
   openLmdbBackend,
+  openMemoryBackend,
 } from "../../core/backend/index.ts";
 import { isEmptyHardState } from "../../core/raft/index.ts";
 import { Wal } from "../../core/wal/index.ts";
@@ -23,7 +24,7 @@ import { checkStore, corruptStoreError, isCorruptStore } from "./check-store.ts"
 import { CORRECTED_TEXT, recordCorruption, reportCorruptMeta } from "./corruption-record.ts";
 import { markRunning, resetCrashCount } from "./crash-count.ts";
 import { CorruptDataDirError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
-import { forceNewCluster } from "./force-new-cluster.ts";
+import { type ClusterAt, forceNewCluster, rejectIfQuorumRuns } from "./force-new-cluster.ts";
 import type { KnownCorruption } from "./local-data.ts";
 import { hasMarker, rejectIfLostEntries, rejectIfRejoining, removeMarker } from "./marker-files.ts";
 import {
@@ -59,8 +60,8 @@ export interface OpenMemberOptions extends StateOptions {
   readonly bootstrapMode: BootstrapMode;
   /** Whether an existing member continues without all others of its cluster. */
   readonly forceNewCluster?: boolean;
-  /** Whether followers may have acknowledged entries above this member's commit index. */
-  readonly followerCommit?: boolean;
+  /** Shows whether the others still run, which forbids `forceNewCluster`. */
+  readonly clusterAt?: ClusterAt;
   /** Has a member whose data is lost or corrupt join its cluster again. */
   readonly rejoining?: Rejoining | undefined;
   readonly logger: Logger;
@@ -93,7 +94,7 @@ export async function openMember(
     // The rejoin marker stays until the member serves: the removal of its ID may be in flight.
     rejectIfLostEntries(disk, paths);
     // Corrupt data is resumed only if no peers can replace it.
-    const peers = { mayRejoin: corruption === "none", mayHavePeers: corruption !== "proven" };
+    const peers = { mayRejoin: corruption === "none" };
     return resume(disk, paths, options, peers);
   };
   const repair = (error: unknown, corruption: KnownCorruption): Promise<OpenedMember> => {
@@ -115,7 +116,7 @@ async function resume(
   disk: Disk,
   paths: DataPaths,
   options: OpenMemberOptions,
-  peers: Pick<CheckDataOptions, "mayRejoin" | "mayHavePeers">,
+  peers: Pick<CheckDataOptions, "mayRejoin">,
 ): Promise<OpenedMember> {
   if (!Wal.exists(disk, paths.wal)) return begin(disk, paths, options);
   const reopening = { ...options, ...peers };
@@ -206,12 +207,18 @@ async function reopen(
   const isAlone = options.forceNewCluster === true;
   const log = checkData(disk, paths, options);
   try {
+    if (isAlone && options.clusterAt !== undefined)
+      await rejectIfQuorumRuns(
+        log,
+        checkStore(disk, paths) ?? openMemoryBackend(),
+        options.clusterAt,
+      );
     // The last process may have been killed after it had renamed the WAL or a store, and before the sync.
     for (const directory of [paths.member, paths.snap, paths.store])
       if (disk.stat(directory) !== undefined) disk.syncDirectory(directory);
     const begun = await withFounding(log, options);
     return await withStore(disk, paths, logger, (backend) => {
-      const ended = isAlone ? forceNewCluster(begun, backend, options) : begun;
+      const ended = isAlone ? forceNewCluster(begun, backend, logger) : begun;
       if (isAlone) {
         removeMarker(disk, paths, "lost-entries");
         removeMarker(disk, paths, "rejoining");

@@ -78,6 +78,17 @@ test.each([
   });
 });
 
+test("a member without data does not join under an ID that has run before", async () => {
+  const started = JSON.parse(members).map((each: object) => ({ ...each, clientURLs: [PEER] }));
+  const answers = { "/members": JSON.stringify(started), "/version": versionAnswer("3.7.0") };
+  await besideMember(answers, async (url) => {
+    const config = configOf(...own, `--initial-cluster=m1=${PEER},m2=${url}`);
+    await expect(joinedCluster(new PeerClient(), config, silentLogger)).rejects.toThrow(
+      "member 2 has run before, but its data is missing here",
+    );
+  });
+});
+
 test("a member that joins may spell its address in another way than the cluster", async () => {
   const answers = { "/members": members, "/version": versionAnswer("3.7.0") };
   await besideMember(answers, async (url) => {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Logger } from "../../base/contracts/logger.ts";
-import { type Member, refusedJoin } from "../../core/membership/index.ts";
+import { isStarted, type Member, refusedJoin } from "../../core/membership/index.ts";
 import type { InitialMember } from "../../member/index.ts";
 import { bootstrapCluster } from "../../member/index.ts";
 import { createHostLookup } from "../../platform/host-lookup.ts";
@@ -151,7 +151,8 @@ export async function joinedCluster(
     );
   }
   const own = await ownMember(config, configured, cluster, addressOf);
-  if (config.isObserver && own.name !== "") {
+  // It has forgotten its votes and acknowledgements, on which a quorum may rest.
+  if (isStarted(own) || (config.isObserver && own.name !== "")) {
     throw new BootstrapError(
       `member ${hexId(own.id)} has run before, but its data is missing here: remove it with member remove, and add it again`,
     );

@@ -124,7 +124,16 @@ const ofMembers: readonly Incident[] = [
       isGated: true,
       async cause(monitored) {
         monitored.cluster.member(2).gate?.shut();
+        // A member refuses the flag while the others respond.
+        const others = monitored.cluster.processes.slice(0, 2);
+        for (const other of others) await other.pause();
         await monitored.restart(2, "--force-new-cluster");
+        const { cluster } = monitored;
+        await cluster.until(
+          "its own leader",
+          async () => (await cluster.status(2)).leader || undefined,
+        );
+        for (const other of others) other.resume();
       },
       async follow({ cluster, operator }) {
         operator.words["FILE"] = join(tempDir(), "side.db");

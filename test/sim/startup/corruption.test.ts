@@ -168,15 +168,15 @@ test.each([
   expect(() => checkData(disk, PATHS, START)).not.toThrow(CorruptDataDirError);
 });
 
-test("a member without peers starts despite a lost WAL end, or a report that its store refutes", async () => {
+test("a member without peers starts despite a report that its store refutes, but despite a lost WAL end only if forced", async () => {
   const files = await memberFiles(true);
   const disk = diskWith(
     new Map([...files, [SEGMENT, files.get(SEGMENT)?.subarray(0, 1200) ?? Uint8Array.of()]]),
   );
   writeMarker(disk, PATHS, "corrupt", "a wrong page");
   expect(() => checkData(disk, PATHS, START)).toThrow("a wrong page");
-  const unhelped = { ...START, mayRejoin: false, mayHavePeers: true };
+  const unhelped = { ...START, mayRejoin: false };
   expect(() => checkData(disk, PATHS, unhelped)).toThrow("it was synced up to");
-  expect(checkData(disk, PATHS, { ...START, mayRejoin: false }).entries).toHaveLength(2);
+  expect(checkData(disk, PATHS, { ...unhelped, forceNewCluster: true }).entries).toHaveLength(2);
   expect(classify(disk)).toBe("rolled back unnoticed");
 });
