@@ -14,6 +14,4 @@ export interface BackupConfig {
   readonly archiveIntervalMs: number | undefined;
   /** Public keys of age to which all files are encrypted; empty for no encryption. */
   readonly recipients: readonly string[];
-  /** Whether `--backup-recipients` was given blank, which must not turn encryption off. */
-  readonly hasBlankRecipients?: boolean;
 }

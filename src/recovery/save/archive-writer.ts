@@ -40,7 +40,7 @@ import {
   type SegmentFile,
   snapshotMarkerDirectory,
 } from "../files/index.ts";
-import { mayUpload, pendingDirectory, requireRecipients, spaceAdvice } from "./own-files.ts";
+import { mayUpload, pendingDirectory, spaceAdvice } from "./own-files.ts";
 import type { Retention } from "./retention.ts";
 import type { PendingUpload } from "./uploads.ts";
 
@@ -118,11 +118,8 @@ export class ArchiveWriter {
 
   /** Archives all marked entries. After a failure, the next call continues. */
   async write(): Promise<void> {
-    const { disk, config } = this.#options;
+    const { disk } = this.#options;
     makeDurableDirectory(disk, this.#pendingPath, DIRECTORY_MODE);
-    requireRecipients(config, config.directory, () =>
-      [config.directory, this.#path].flatMap((path) => disk.list(path)),
-    );
     if (this.#marks.lastIndex === 0) return;
     const timeline = this.#options.timeline();
     if (timeline !== this.#timeline) {

@@ -45,14 +45,7 @@ import {
   writeRecord,
 } from "../files/index.ts";
 import type { BackupSource, BackupStore, PendingBackup } from "./backup-store.ts";
-import {
-  allSegments,
-  backupsOf,
-  mayUpload,
-  requireRecipients,
-  segmentsOf,
-  spaceAdvice,
-} from "./own-files.ts";
+import { allSegments, backupsOf, mayUpload, segmentsOf, spaceAdvice } from "./own-files.ts";
 import type { OwnLog } from "./own-log.ts";
 import type { Retention } from "./retention.ts";
 
@@ -219,7 +212,6 @@ export class BackupDirectory implements BackupStore {
     signal: AbortSignal,
   ): Promise<RecordedBackup | undefined> {
     const { disk, identity, config, log } = this.#options;
-    requireRecipients(config, this.#path, () => disk.list(this.#path));
     const { index, term } = source.snapshot.metadata;
     const fingerprint = (await log.entries([index])).get(index)?.fingerprint;
     const position = { timeline: this.#options.timeline(), term, index, revision: source.revision };

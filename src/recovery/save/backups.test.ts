@@ -55,18 +55,12 @@ class Site {
       .sort();
   }
 
-  member({
-    timeline = "1",
-    memberId = 1n,
-    command = "",
-    recipients = [] as string[],
-    hasBlankRecipients = false,
-  } = {}) {
+  member({ timeline = "1", memberId = 1n, command = "", recipients = [] as string[] } = {}) {
     const { path, clock } = this;
     const status = new BackupStatus();
     const config = { directory: path, intervalMs: HOUR_MS, keep: 2, command, bucket: "" };
     const files = {
-      config: { ...config, archiveIntervalMs: undefined, recipients, hasBlankRecipients },
+      config: { ...config, archiveIntervalMs: undefined, recipients },
       timeline: () => timeline,
       spareBytes: () => (this.capacity - this.files.length) * SNAPSHOT.length,
       disk: this.disk,
@@ -358,16 +352,6 @@ test("new recipients cause a backup, and earlier files are not uploaded but expi
   expect(uploaded).toEqual([expect.stringMatching(/\.age$/)]);
   await second.pass(1);
   expect(site.files).toEqual(uploaded);
-});
-
-test("blank recipients save plain backups only where none is encrypted", async () => {
-  const site = new Site();
-  await site.member({ hasBlankRecipients: true }).pass(1);
-  await site.member({ recipients: ["age1"] }).pass(1);
-  const saved = site.files;
-  const member = site.member({ hasBlankRecipients: true });
-  await member.pass(2);
-  expect([saved.length, site.files, member.status.isFailing]).toEqual([2, saved, true]);
 });
 
 test.each([24, -24])("a clock step of %i hours neither stops nor adds backups", async (hours) => {

@@ -16,7 +16,6 @@ import {
   segmentAt,
   segmentNamesFrom,
 } from "../files/index.ts";
-import { requireRecipients } from "./own-files.ts";
 import type { OwnLog } from "./own-log.ts";
 
 /** Over 20 years of three members' backups. */
@@ -54,7 +53,6 @@ export class BucketContents {
   async backups(timeline: TimelineId, writers: ReadonlyMap<string, bigint>) {
     const { config } = this.#options;
     const objects = await this.#list(config.bucket, (name, bytes) => {
-      requireRecipients(config, config.bucket, () => [name]);
       const backup = backupIn(name);
       return backup && { ...backup, name, bytes };
     });

@@ -63,12 +63,3 @@ export function pendingDirectory(directory: string): string {
 export function mayUpload({ recipients }: Pick<BackupConfig, "recipients">, name: string): boolean {
   return recipients.length === 0 || isEncrypted(name);
 }
-
-/** @throws {Error} if a blank setting would turn the encryption of these backups off */
-export function requireRecipients(config: BackupConfig, location: string, names: () => string[]) {
-  if (config.hasBlankRecipients !== true || !names().some(isEncrypted)) return;
-  throw new Error(
-    `--backup-recipients is blank, but ${location} has encrypted backups: ` +
-      "give it a value, or remove it to turn encryption off",
-  );
-}

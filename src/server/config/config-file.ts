@@ -19,6 +19,8 @@ export interface ConfigFile {
   readonly keys: readonly string[];
   /** Dotted paths of unknown keys. */
   readonly unknown: readonly string[];
+  /** The unknown keys whose value is neither blank nor false. */
+  readonly unknownInUse: readonly string[];
   /** Dotted paths of known keys without a value. */
   readonly blank: readonly string[];
   /** Keys that occur more than once in one section; the last one counts. */
@@ -106,7 +108,15 @@ export function openConfigFile(
     const text = systemErrorText(error);
     const step = text === "is a directory" ? "read" : "open";
     const refusals = [{ isUrl: false, error: `${step} ${path}: ${text}` }];
-    return { values: new Map(), keys: [], unknown: [], blank: [], repeated: [], refusals };
+    return {
+      values: new Map(),
+      keys: [],
+      unknown: [],
+      unknownInUse: [],
+      blank: [],
+      repeated: [],
+      refusals,
+    };
   }
 }
 
@@ -125,15 +135,16 @@ function readConfigFile(text: string | Uint8Array, removed: readonly FlagRow[]):
     }
     readSection(yaml.root, "", reading);
   });
-  const { values, unknown, blank } = reading;
+  const { values, unknown, unknownInUse, blank, refusals } = reading;
   const keys = isObject(yaml.root) ? Object.keys(yaml.root) : [];
-  return { values, keys, unknown, blank, repeated: yaml.repeated, refusals: reading.refusals };
+  return { values, keys, unknown, unknownInUse, blank, repeated: yaml.repeated, refusals };
 }
 
 /** The values and errors found so far. */
 class Reading {
   readonly values = new Map<string, FlagValue>();
   readonly unknown: string[] = [];
+  readonly unknownInUse: string[] = [];
   readonly blank: string[] = [];
   readonly #refusals: string[] = [];
   readonly #urls: UrlRefusal[] = [];
@@ -190,8 +201,10 @@ function readSection(object: JsonObject, path: string, reading: Reading): void {
     const value = object[key] ?? null;
     const full = (path === "" ? key : `${path}.${key}`).toLowerCase();
     const row = rowsByKey.get(full) ?? reading.removed.find(({ yaml }) => yaml === full);
-    if (row === undefined && !sections.has(full)) reading.unknown.push(full);
-    else if (value === null) reading.blank.push(full);
+    if (row === undefined && !sections.has(full)) {
+      reading.unknown.push(full);
+      if (Array.isArray(value) ? value.length > 0 : value) reading.unknownInUse.push(full);
+    } else if (value === null) reading.blank.push(full);
     else if (row === undefined) reading.attempt(() => readInner(full, value, reading));
     else reading.attempt(() => setValue(row, full, value, reading.values));
   }

@@ -9,6 +9,7 @@ import type { FlagRow } from "./flag-row.ts";
 import { flagTable } from "./flag-table.ts";
 import type { FlagValue } from "./flag-value.ts";
 import { keyWithHint } from "./hints.ts";
+import { ignoredProtections } from "./ignored-protections.ts";
 import { removedFlagsOf, replaceRemoved } from "./removed-flags.ts";
 import type { LoggingConfig, ServerConfig } from "./server-config.ts";
 import { Settings } from "./settings.ts";
@@ -16,14 +17,13 @@ import { checkLogging, lacksAdvertised, settingsProblems } from "./validate.ts";
 
 /**
  * A template or an unset shell variable can leave an option blank, which must not remove a protection
- * unnoticed. Blank, these options would leave backups on the machine.
+ * unnoticed. Blank, these options would leave backups on the machine, or unencrypted.
  */
-const REJECTED: readonly string[] = ["backup-to"];
+const REJECTED: readonly string[] = ["backup-to", "backup-recipients"];
 /** For these, a blank value has always been a way to say "off". */
 const WARNED: readonly string[] = [
   "backup-dir",
   "backup-command",
-  "backup-recipients",
   "archive",
   "audit-log",
   "audit-log-read-prefixes",
@@ -129,7 +129,7 @@ export function* evaluate(
   const given = withSuccessors(
     yield* file === ""
       ? readFlags(line, environment, removed)
-      : readConfigFile(file, readFile, removed),
+      : readConfigFile(file, readFile, removed, beside(line, environment)),
   );
   const { values, source } = given;
   const settings = new Settings(values, programName === "etcd");
@@ -159,12 +159,7 @@ export function* evaluate(
     const error = String(failure.at(-1)?.fields["error"]);
     yield { kind: "problem", error, lines: failure };
   }
-  const { config } = finished;
-  const hasBlankRecipients = warned.includes("backup-recipients");
-  if (config?.backups === undefined || !hasBlankRecipients)
-    return { settings, values, source, file, config };
-  const backups = { ...config.backups, hasBlankRecipients };
-  return { settings, values, source, file, config: { ...config, backups } };
+  return { settings, values, source, file, config: finished.config };
 }
 
 function withSuccessors(given: Given): Given {
@@ -209,12 +204,18 @@ function* readFlags(
   };
 }
 
+/** The options that a configuration file takes the place of. */
+function beside({ values }: CommandLine, environment: Environment): Map<string, FlagValue> {
+  return new Map([...readEnvironment(environment, values).values, ...values]);
+}
+
 function* readConfigFile(
   path: string,
   readFile: ReadFile,
   removed: readonly FlagRow[],
+  ignored: ReadonlyMap<string, FlagValue>,
 ): Generator<ConfigFinding, Given> {
-  const { values, keys, unknown, blank, repeated, refusals } = openConfigFile(
+  const { values, keys, unknown, unknownInUse, blank, repeated, refusals } = openConfigFile(
     path,
     readFile,
     removed,
@@ -222,6 +223,9 @@ function* readConfigFile(
   for (const { error, isUrl } of refusals) {
     yield { kind: "problem", error, ...(isUrl ? { ending: "badUrl" } : {}) };
   }
+  const off =
+    refusals.length > 0 ? [] : ignoredProtections(new Settings(values), unknownInUse, ignored);
+  for (const error of off) yield { kind: "problem", error };
   const unknownText = "unknown keys in the configuration file have no effect";
   const loaded =
     "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided";

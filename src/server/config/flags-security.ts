@@ -41,7 +41,7 @@ export const securityFlags: readonly FlagRow[] = [
     "",
     "security",
     "Certificate revocation list for client certificates.",
-    { yaml: null },
+    { yaml: "client-transport-security.crl-file" },
   ),
   row(
     "client-cert-allowed-hostname",
@@ -115,7 +115,7 @@ export const securityFlags: readonly FlagRow[] = [
     "",
     "security",
     "Certificate revocation list for peer certificates.",
-    { yaml: null },
+    { yaml: "peer-transport-security.crl-file" },
   ),
   row(
     "peer-skip-client-san-verification",

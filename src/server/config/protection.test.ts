@@ -10,18 +10,45 @@ const withFile = (text: string) =>
 const withVariables = (variables: Record<string, string>) =>
   checkConfig(["--backup-dir=b"], variables, () => "", { programName: "etcdx" });
 
-test("blank recipients get a warning, and are told apart from none", () => {
-  for (const { config, warnings } of [
-    withFile("backup-recipients:"),
-    withVariables({ ETCD_BACKUP_RECIPIENTS: "" }),
-  ]) {
-    expect(config?.backups?.hasBlankRecipients).toBe(true);
-    expect(warnings.join()).toContain("are blank");
-  }
-  expect(withFile("").config?.backups?.hasBlankRecipients).toBeUndefined();
+const CLIENTS = "client-transport-security";
+
+test.each([
+  ["client-cert-auth: true", `${CLIENTS}.client-cert-auth`],
+  ["peer-cert-allowed-cn: [member]", "peer-transport-security.allowed-cn"],
+  [`${CLIENTS}: { client-crl-file: revoked }`, `${CLIENTS}.crl-file`],
+  [`${CLIENTS}: { trusted-ca-fle: ca }`, `${CLIENTS}.trusted-ca-file`],
+  [`backup-recipient: ${RECIPIENT}`, "backup-recipients"],
+])("the misplaced protection %s prevents a start", (text, key) => {
+  expect(withFile(text).problems).toEqual([expect.stringContaining(`write it as ${key},`)]);
 });
 
-test.each(["backup-to"])("a blank %s is rejected in every form", (name) => {
+test.each([
+  "client-cert-auth: false",
+  "trusted-ca-file:",
+  "enable-v2: true",
+  `client-cert-auth: true\n${CLIENTS}: { trusted-ca-file: ca }`,
+])("the unknown key of %j exposes nothing, and gets only a warning", (text) => {
+  const { problems, warnings } = withFile(text);
+  expect([problems, warnings.join()]).toEqual([[], expect.stringContaining("unknown keys")]);
+});
+
+test.each<[string[], Record<string, string>, string, number]>([
+  [["--client-crl-file=revoked"], {}, "", 1],
+  [[], { ETCD_PEER_CLIENT_CERT_AUTH: "true" }, "", 1],
+  [["--client-crl-file=revoked"], {}, `${CLIENTS}: { crl-file: revoked }`, 0],
+  [["--name=a", "--client-cert-auth=false", "--trusted-ca-file="], { ETCD_ARCHIVE: "" }, "", 0],
+])("%j and %j beside the file %j are %i problems", (flags, variables, text, count) => {
+  for (const programName of ["etcdx", "etcd"]) {
+    const report = checkConfig(["--config-file=f", ...flags], variables, () => text, {
+      programName,
+    });
+    expect(report.problems).toEqual(
+      Array(count).fill(expect.stringContaining("move it to the file")),
+    );
+  }
+});
+
+test.each(["backup-to", "backup-recipients"])("a blank %s is rejected in every form", (name) => {
   const variable = `ETCD_${name.toUpperCase().replace("-", "_")}`;
   for (const { problems } of [
     withFile(`${name}:`),
