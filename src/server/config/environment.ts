@@ -9,6 +9,7 @@ import {
 } from "../../base/flag-input.ts";
 import { goQuote } from "../../base/go-quote.ts";
 import { nearestWord } from "../../base/nearest-word.ts";
+import { HIDDEN, SECRET_FLAGS } from "../../base/secret-flags.ts";
 import type { ConfigLine } from "./config-line.ts";
 import type { FlagRow } from "./flag-row.ts";
 import { flagTable } from "./flag-table.ts";
@@ -62,7 +63,10 @@ export function readEnvironment(
     }
     values.set(row.name, parsed.value);
     const shown = row.name === "backup-to" ? withoutCredentials(text) : text;
-    const fields = { "variable-name": row.env, "variable-value": shown };
+    const fields = {
+      "variable-name": row.env,
+      "variable-value": SECRET_FLAGS.includes(row.name) ? HIDDEN : shown,
+    };
     lines.push(line("info", "recognized and used environment variable", fields));
   }
   lines.push(...found.filter(({ state }) => state === "unknown" || state === "empty").map(warning));

@@ -191,6 +191,7 @@ function readHttp(settings: Settings): HttpConfig {
     hasProfiles: settings.bool("enable-pprof") || settings.text("log-level") === "debug",
     measuresCalls: settings.text("metrics") === "extensive",
     corsOrigins: settings.origins("cors"),
+    rejectsOtherOrigins: !settings.isEtcd,
     hosts: hosts.includes("*") ? [] : hosts.filter((host) => host !== ""),
   };
 }

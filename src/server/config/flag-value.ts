@@ -96,7 +96,7 @@ function parseGates(text: string): FlagValueResult {
 export function defaultFlagValue(row: FlagRow, isEtcd = false): FlagValue {
   const text = (isEtcd ? row.etcdDefault : undefined) ?? row.defaultText;
   if (text === "") {
-    if (row.type === "urls") return { kind: "urls", urls: [] };
+    if (["urls", "urls-or-any"].includes(row.type)) return { kind: "urls", urls: [] };
     if (["strings", "string-set", "many-of"].includes(row.type)) return { kind: "list", items: [] };
   }
   const parsed = parseFlagValue(row, text);

@@ -135,7 +135,14 @@ export const securityFlags: readonly FlagRow[] = [
   row("cipher-suites", "strings", "", "security", "Allowed TLS cipher suites (Go names)."),
   row("tls-min-version", "string", "TLS1.2", "security", "Minimum TLS version: TLS1.2 or TLS1.3."),
   row("tls-max-version", "string", "", "security", "Maximum TLS version; empty = library default."),
-  row("cors", "urls-or-any", "*", "security", "Allowed CORS origins; empty or * = all."),
+  row(
+    "cors",
+    "urls-or-any",
+    "",
+    "security",
+    "Origins of web pages that may call this member; * = all.",
+    { etcdDefault: "*" },
+  ),
   row(
     "host-whitelist",
     "string-set",

@@ -2,6 +2,7 @@
 
 import { ETCD_VERSION, ETCDX_COMMIT, ETCDX_VERSION } from "../../api/versions.ts";
 import { invariant } from "../../base/invariant.ts";
+import { withoutSecrets } from "../../base/secret-flags.ts";
 import { parseCommandLine } from "./command-line.ts";
 import type { ReadFile } from "./config-file.ts";
 import type { ConfigLine } from "./config-line.ts";
@@ -168,7 +169,7 @@ class Load {
   }
 
   #logRunning(): void {
-    this.#log("info", "Running: ", { args: this.#commandLine });
+    this.#log("info", "Running: ", { args: withoutSecrets(this.#commandLine) });
   }
 
   #log(level: ConfigLine["level"], message: string, fields: ConfigLine["fields"]): void {

@@ -48,9 +48,9 @@ export class Settings {
     return value.urls;
   }
 
-  /** The URLs as given; an empty list if all are allowed. */
+  /** The URLs as given; `*` if all are allowed. */
   origins(name: string): readonly string[] {
-    return this.value(name).kind === "text" ? [] : this.urls(name).map(({ text }) => text);
+    return this.value(name).kind === "text" ? ["*"] : this.urls(name).map(({ text }) => text);
   }
 
   list(name: string): readonly string[] {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { isIP } from "node:net";
 import { TLSSocket } from "node:tls";
 import { hostOf } from "../../base/host-port.ts";
 import type { HttpRequest, HttpResponse } from "../net/index.ts";
@@ -7,15 +8,17 @@ import { respond, respondError } from "./respond.ts";
 
 /** Restrictions on requests. */
 export interface HttpAccess {
-  /** Allowed origins (CORS); empty allows all. */
+  /** Allowed origins (CORS); `*` allows all. */
   readonly corsOrigins: readonly string[];
+  /** A browser sends a simple POST without asking first, so a missing CORS header prevents no write. */
+  readonly rejectsOtherOrigins: boolean;
   /** Allowed host names in requests without TLS; empty allows all. */
   readonly hosts: readonly string[];
 }
 
 /** Whether a request may continue; if not, it has been answered. */
 export function admits(
-  { corsOrigins, hosts }: HttpAccess,
+  { corsOrigins, rejectsOtherOrigins, hosts }: HttpAccess,
   request: HttpRequest,
   response: HttpResponse,
 ): boolean {
@@ -25,11 +28,27 @@ export function admits(
     return false;
   }
   const [origin = ""] = request.headersDistinct["origin"] ?? [];
-  if (corsOrigins.length === 0) allow(response, "*");
+  if (corsOrigins.includes("*")) allow(response, "*");
   else if (corsOrigins.includes(origin)) allow(response, origin);
+  else if (rejectsOtherOrigins && origin !== "" && !isOwnOrigin(origin, request, hosts)) {
+    respondError(response, 403, `etcdx: requests from web pages of ${origin} need --cors`);
+    return false;
+  }
   if (request.method !== "OPTIONS") return true;
   respond(response, 200, undefined, "");
   return false;
+}
+
+/**
+ * Some WebSocket libraries send the server's own URL as the origin. A page can do so too, if its name
+ * has come to resolve to this member, so the host must be one that a stranger cannot point here.
+ */
+function isOwnOrigin(origin: string, request: HttpRequest, hosts: readonly string[]): boolean {
+  const [authority = ""] = request.headersDistinct["host"] ?? [];
+  if (origin.replace(/^https?:\/\//, "") !== authority) return false;
+  const host = hostOf(authority);
+  const isFixed = host === "localhost" || isIP(host) !== 0 || hosts.includes(host);
+  return isFixed || request.socket instanceof TLSSocket;
 }
 
 function allow(response: HttpResponse, origin: string): void {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { getHeapStatistics } from "node:v8";
+import { withoutSecrets } from "../../base/secret-flags.ts";
 import { roleName, type Status } from "../../core/raft/index.ts";
 import { openFilesMax, residentBytes } from "../telemetry/index.ts";
 import { allowOnlyGet, type Endpoint, respond } from "./respond.ts";
@@ -16,7 +17,7 @@ export function createDebugVars(raftStatus: () => Status): Endpoint {
   return (request, response) => {
     if (!allowOnlyGet(request, response)) return;
     const values = {
-      cmdline: process.argv,
+      cmdline: withoutSecrets(process.argv),
       file_descriptor_limit: openFilesMax(),
       memstats: memory(),
       "raft.status": describeRaft(raftStatus()),

@@ -42,7 +42,7 @@ class FakeSource implements HealthSource {
 }
 
 const others = {
-  access: { corsOrigins: [], hosts: [] },
+  access: { corsOrigins: ["*"], rejectsOtherOrigins: false, hosts: [] },
   hasProfiles: true,
   raft: {
     status: (): Status => ({

@@ -3,6 +3,7 @@
 import { Session } from "node:inspector/promises";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
+import { withoutSecrets } from "../../base/secret-flags.ts";
 import type { HttpResponse } from "../net/index.ts";
 import { encodeCpuProfile, encodeHeapProfile } from "./profile-encoding.ts";
 import { type Endpoint, respond, respondError, TEXT_PLAIN } from "./respond.ts";
@@ -48,7 +49,7 @@ export function createProfileEndpoints(): ReadonlyMap<string, Endpoint> {
     [PREFIX, (_, response) => respond(response, 200, "text/html; charset=utf-8", page)],
     [
       `${PREFIX}cmdline`,
-      (_, response) => respond(response, 200, TEXT_PLAIN, process.argv.join("\0")),
+      (_, response) => respond(response, 200, TEXT_PLAIN, withoutSecrets(process.argv).join("\0")),
     ],
     [`${PREFIX}profile`, cpuProfile(session)],
     [`${PREFIX}heap`, heap],

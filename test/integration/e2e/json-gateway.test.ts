@@ -2,6 +2,7 @@
 
 import { once } from "node:events";
 import { readFileSync, rmSync } from "node:fs";
+import { request } from "node:http";
 import { connect } from "node:http2";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
@@ -150,4 +151,33 @@ test("whoever calls is its own token or certificate, and nothing else", async ()
   const alice = as(await authority.issue("alice"));
   expect([await alice(a), await alice(b), await alice(a, "none")]).toEqual([200, 403, 401]);
   expect(await as(await authority.issue("mallory"))(a)).toBe(403);
+});
+
+test("a web page of another origin can neither read nor write, unless --cors names it", async () => {
+  const [key, origin] = [Buffer.from("from a page").toString("base64"), "https://site.example:443"];
+  expect((await post("kv/put", { key }, { origin })).status).toBe(403);
+  expect(await (await post("kv/range", { key })).json()).not.toHaveProperty("kvs");
+  const socket = new WebSocket(`ws://${server.endpoint}/v3/watch`, { origin });
+  expect(String((await once(socket, "error"))[0])).toContain("403");
+  const rebound = `site.example:${server.ports.client}`;
+  const headers = { host: rebound, origin: `http://${rebound}` };
+  const call = request(`${server.url}/v3/kv/put`, { method: "POST", headers }).end("{}");
+  expect((await once(call, "response"))[0].resume().statusCode).toBe(403);
+  expect((await post("kv/put", { key }, { origin: server.url })).status).toBe(200);
+
+  const open = await start(`--cors=${origin}`);
+  onTestFinished(() => open.dispose());
+  const allowed = await fetch(`${open.url}/version`, { headers: { origin } });
+  expect(allowed.headers.get("access-control-allow-origin")).toBe(origin);
+});
+
+test("the command line is served and logged without its credentials", async () => {
+  const backups = [`--backup-dir=${tempDir()}`, "--backup-command=TOKEN=secret-1 true"];
+  const member = await start("--enable-pprof", ...backups, "-discovery-password", "secret-2");
+  onTestFinished(() => member.dispose());
+  for (const path of ["vars", "pprof/cmdline"]) {
+    const page = await (await fetch(`${member.url}/debug/${path}`)).text();
+    expect(page).toContain("--backup-command=***");
+    expect(page + member.log).not.toContain("secret-");
+  }
 });

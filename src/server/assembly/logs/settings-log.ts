@@ -64,7 +64,7 @@ export function settingsFields(
     "snapshot-catchup-entries": config.snapshotCatchupEntries,
     ...addressFields(config),
     "local-address": "",
-    cors: everyone(config.http.corsOrigins),
+    cors: config.http.corsOrigins,
     "host-whitelist": everyone(config.http.hosts.toSorted()),
     // A member with a log ignores these two.
     "initial-cluster": isInitialized ? "" : config.initialCluster,
