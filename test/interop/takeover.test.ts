@@ -15,6 +15,7 @@ import {
 import { ServerProcess } from "../support/harness/server-process.ts";
 import { tempDir } from "../support/harness/temp-dir.ts";
 import { isThorough } from "../support/harness/thorough.ts";
+import { runEtcdx } from "./etcdx-process.ts";
 import { fill, put, visibleState } from "./visible-state.ts";
 
 const etcdx = etcdxCommand();
@@ -86,3 +87,32 @@ test("etcd does not start on the directory of a running member, also after a new
   onTestFinished(() => again.dispose());
   await put(again, "k", "after a restart");
 });
+
+test.each(olderCommands().filter(({ name }) => name === "etcd 3.5"))(
+  "keys of the v2 API in $name prevent a takeover, unless --v2-deprecation drops them",
+  async (etcd) => {
+    const dataDir = tempDir();
+    const before = await ServerProcess.start(etcd, {
+      dataDir,
+      args: ["--enable-v2", "--snapshot-count=5"],
+    });
+    await fetch(`${before.url}/v2/keys/old`, {
+      method: "PUT",
+      body: new URLSearchParams({ value: "v" }),
+    });
+    for (let count = 0; count < 20; count++) await put(before, "k");
+    await before.kill("SIGTERM");
+    const check = await runEtcdx(["server", "--check-config", `--data-dir=${dataDir}`]);
+    expect([check.status, check.stdout + check.stderr]).toEqual([
+      1,
+      expect.stringContaining("v2 API (1)"),
+    ]);
+    const options = { dataDir, ports: before.ports };
+    expect((await ServerProcess.runToEnd(etcdx, options)).log).toContain("v2 API (1)");
+    const after = await ServerProcess.start(etcdx, {
+      ...options,
+      args: ["--v2-deprecation=write-only-drop-data"],
+    });
+    await after.dispose();
+  },
+);

@@ -1,18 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { AuthService } from "../../api/gen/etcdserverpb.ts";
 import { readAuthFacts } from "../../cluster-facts/index.ts";
-import { mixedClusterWarnings } from "../../core/diagnosis/index.ts";
+import { mixedClusterWarnings, unpatchedPeerProblem } from "../../core/diagnosis/index.ts";
 import { configuredPeerClient } from "../../server/assembly/index.ts";
 import type { ServerConfig } from "../../server/config/index.ts";
 import { fetchVersions } from "../../server/peers/index.ts";
 import type { Cluster } from "./cluster.ts";
 
-/** Warns of requests that the voters and the observer would apply differently. */
-export async function differenceWarnings({ members, call }: Cluster, config: ServerConfig) {
+/** The problem and the warnings about requests that the voters and the observer would apply differently. */
+export async function differences({ members, call }: Cluster, config: ServerConfig) {
   const client = configuredPeerClient(config);
   const voters = members.filter(({ isLearner }) => !isLearner);
   const releases = voters.map(async ({ name, peerUrls }) => {
     return { name, version: (await fetchVersions(client, peerUrls))?.server };
   });
-  return mixedClusterWarnings(await Promise.all(releases), await readAuthFacts(call));
+  const [known, auth] = await Promise.all([Promise.all(releases), readAuthFacts(call)]);
+  const problem = config.allowsUnpatchedPeers ? undefined : unpatchedPeerProblem(known);
+  // Asked only if it matters, since it adds an entry to the Raft log.
+  const hasAuth = () =>
+    call(AuthService.authStatus, {}).then(
+      ({ enabled }) => enabled,
+      () => true,
+    );
+  const isRefused = problem !== undefined && auth.hasRoot && (await hasAuth());
+  return {
+    problem: isRefused && `${problem}, a flag of the server, after --`,
+    warnings: mixedClusterWarnings(known, auth),
+  };
 }

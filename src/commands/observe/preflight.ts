@@ -32,7 +32,7 @@ import {
   readsLinearizably,
 } from "../../server/peers/index.ts";
 import { type Cluster, SHARED_OPTIONS } from "./cluster.ts";
-import { differenceWarnings } from "./differences.ts";
+import { differences } from "./differences.ts";
 import { AUTO_TLS } from "./server-line.ts";
 import { suitabilityWarnings } from "./suitability.ts";
 
@@ -74,6 +74,8 @@ export async function preflight(cluster: Cluster, config: ServerConfig, url: Mem
     problems.push(...(await portProblems(config)), ...spaceProblems(cluster, config));
     problems.push(...(await voterProblems(cluster.id, voters, config)));
   }
+  const differing = problems.some(Boolean) ? undefined : await differences(cluster, config);
+  if (differing?.problem) problems.push(differing.problem);
   const warnings = [
     urlsOf(voters).some(({ hostname }) => hostname === url.hostname) &&
       "a voter runs on this machine: keep the observer's data and backups off the voter's disk",
@@ -82,7 +84,7 @@ export async function preflight(cluster: Cluster, config: ServerConfig, url: Mem
     !cluster.showsSettings &&
       `the endpoint does not show the voters' settings, as with --listen-client-http-urls: after --, repeat those that they set of --${SHARED_OPTIONS.join(", --")}`,
     ...(await suitabilityWarnings(cluster)),
-    ...(problems.some(Boolean) ? [] : await differenceWarnings(cluster, config)),
+    ...(differing?.warnings ?? []),
   ];
   const found = (texts: readonly unknown[]) => texts.filter((text) => typeof text === "string");
   return { problems: found(problems), warnings: found(warnings) };

@@ -16,5 +16,5 @@ export { AuthStore } from "./auth-store.ts";
 export { type Caller, NOBODY } from "./caller.ts";
 export type { Access } from "./key-rights.ts";
 export type { AuthRefusal } from "./refusal.ts";
-export { isRange } from "./roles.ts";
+export { isRange, keepsWiderPermission } from "./roles.ts";
 export { SimpleTokens } from "./simple-tokens.ts";

@@ -10,6 +10,7 @@ import { compareBytes, equalBytes } from "../../base/bytes.ts";
 import { isStorable } from "./auth-rows.ts";
 import { type AuthState, ROOT_ROLE } from "./auth-state.ts";
 import { isOpenEnd } from "./key-rights.ts";
+import { withSortedIn } from "./permission-order.ts";
 import type { AuthRefusal } from "./refusal.ts";
 
 const EVERYTHING = Permission.create({
@@ -100,7 +101,7 @@ function isSameRange(a: KeyRange, b: KeyRange): boolean {
 }
 
 /**
- * Permissions are ordered by key, and those with the same key by the time of their grant. A grant
+ * Permissions are ordered by key, and those with the same key as etcd's sort leaves them. A grant
  * replaces the first permission with its key if the range end is equal too. Like etcd, it does not
  * look at the others: such a range is then listed twice, on every member.
  */
@@ -108,6 +109,15 @@ function withPermission(permissions: readonly Permission[], added: Permission): 
   const first = permissions.findIndex(({ key }) => equalBytes(key, added.key));
   const found = permissions[first];
   if (found !== undefined && isSameRange(found, added)) return permissions.with(first, added);
-  const at = permissions.findLastIndex(({ key }) => compareBytes(key, added.key) <= 0) + 1;
-  return permissions.toSpliced(at, 0, added);
+  return withSortedIn(permissions, added, (a, b) => compareBytes(a.key, b.key));
+}
+
+/** Whether a grant would succeed, but leave a second permission on its range that allows more. */
+export function keepsWiderPermission(
+  permissions: readonly Permission[],
+  added: Permission,
+): boolean {
+  if (added.permType === Permission_Type.READWRITE) return false;
+  const after = withPermission(permissions, added);
+  return after.some((each) => isSameRange(each, added) && each.permType !== added.permType);
 }

@@ -172,10 +172,6 @@ const certificate = object({ source: text, subject: text, notAfterMs: maybe });
 const auth = object({
   /** Whether the user root exists or may exist. Authentication cannot be enabled without it. */
   hasRoot: bool,
-  /** The roles whose permissions etcd may order differently. */
-  ambiguousRoles: texts,
-  /** Why not all roles were read; empty if they were. */
-  problem: text,
 });
 
 const protection = object({

@@ -16,9 +16,8 @@ export {
 } from "./facts.ts";
 export { type DoctorFinding, spareVoters, titleOf, votersOf } from "./finding.ts";
 export {
-  hasAmbiguousOrder,
   mixedClusterWarnings,
-  ROLES_NAMED_MAX,
+  unpatchedPeerProblem,
 } from "./mixed-cluster.ts";
 export { observes, withoutObservers } from "./observers.ts";
 export { redirectCause } from "./redirect.ts";

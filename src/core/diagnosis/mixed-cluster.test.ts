@@ -2,10 +2,10 @@
 
 import { expect, test } from "vitest";
 import { diagnose } from "./diagnose.ts";
-import { hasAmbiguousOrder, mixedClusterWarnings } from "./mixed-cluster.ts";
+import { mixedClusterWarnings, unpatchedPeerProblem } from "./mixed-cluster.ts";
 import { factsWith } from "./testing/sample-facts.ts";
 
-const OPEN = { hasRoot: false, ambiguousRoles: [], problem: "" };
+const OPEN = { hasRoot: false };
 
 test.each([
   ["3.5.32", false, "3.5.36"],
@@ -22,11 +22,16 @@ test.each([
 });
 
 test.each([
-  ["aabbccddeeff", false],
-  ["abcdefghijklm", false],
-  ["abcdefghijkll", true],
-])("the order of permissions on the keys %s is ambiguous: %s", (keys, expected) => {
-  expect(hasAmbiguousOrder([...keys].map((key) => ({ key: Buffer.from(key) })))).toBe(expected);
+  ["3.5.35", "b from 3.5.35 to 3.5.36"],
+  ["3.6.13", "b from 3.6.13 to 3.6.14"],
+  ["3.5.36", undefined],
+  [undefined, undefined],
+])("with authentication, a peer with %s needs an upgrade: %s", (version, text) => {
+  const problem = unpatchedPeerProblem([
+    { name: "a", version: "3.7.5" },
+    { name: "b", version },
+  ]);
+  expect(problem).toEqual(text && expect.stringContaining(`upgrade ${text} first`));
 });
 
 const OLD = { metrics: { isEtcdx: false }, status: { version: "3.6.4" } };
@@ -37,18 +42,9 @@ test.each([
   ["an old etcd beside etcdx", [OLD], OPEN, "warning"],
   ["an old etcd alone", [OLD, OLD, OLD], OPEN, "ok"],
   ["an old etcd with users", [OLD, OLD, OLD], { ...OPEN, hasRoot: true }, "ok"],
-  ["an ambiguous role", [CURRENT], { ...OPEN, ambiguousRoles: ["app"] }, "warning"],
-  ["roles that cannot be read", [CURRENT], { ...OPEN, problem: "denied" }, "skipped"],
 ])("doctor on %s", (_, changes, auth, status) => {
   const { checks } = diagnose(factsWith(changes, { auth }));
   expect(checks.find(({ check }) => check === "compatibility")?.status).toBe(status);
-});
-
-test("doctor names an ambiguous role of a cluster without etcdx, but does not warn", () => {
-  const auth = { ...OPEN, ambiguousRoles: ["app"] };
-  const { findings } = diagnose(factsWith([CURRENT, CURRENT, CURRENT], { auth }));
-  const found = findings.filter(({ summary }) => summary.includes("role app"));
-  expect(found.map(({ severity }) => severity)).toEqual(["info"]);
 });
 
 test.each([

@@ -3,7 +3,6 @@
 // The cases in which etcd and etcdx members apply one entry differently, and so get different data
 // (ADR 76). The preflight, `observe` and `doctor` all warn of them.
 
-import { equalBytes } from "../../base/bytes.ts";
 import type { AuthFacts } from "./facts.ts";
 import { isEtcd, namesOf, type Outcome, PASSED, type Rule, STATUS, skipped } from "./finding.ts";
 
@@ -13,18 +12,26 @@ const PATCHES_MIN: Readonly<Record<string, { plain: number; withAuth: number }>>
   "3.6": { plain: 14, withAuth: 14 },
   "3.7": { plain: 1, withAuth: 1 },
 };
-/** etcd keeps the order of equal keys only in a role with at most so many permissions. */
-const ORDERED_PERMISSIONS_MAX = 12;
-/** A warning names at most so many roles, and a bundle holds no more. */
-export const ROLES_NAMED_MAX = 100;
 
-/** Whether etcd may order these permissions of a role, which are sorted by key, unlike etcdx. */
-export function hasAmbiguousOrder(permissions: readonly { readonly key: Uint8Array }[]): boolean {
-  if (permissions.length <= ORDERED_PERMISSIONS_MAX) return false;
-  return permissions.some(({ key }, at) => {
-    const next = permissions[at + 1];
-    return next !== undefined && equalBytes(key, next.key);
+/** The patch release that this version of etcd needs beside etcdx; undefined if it is recent enough. */
+function neededPatch(version: string, hasAuth: boolean): string | undefined {
+  const [, minor = "", patch] = /^(\d+\.\d+)\.(\d+)/.exec(version) ?? [];
+  const least = PATCHES_MIN[minor];
+  if (least === undefined || Number(patch) >= (hasAuth ? least.withAuth : least.plain)) return;
+  return `${minor}.${least.withAuth}`;
+}
+
+/**
+ * Why an etcdx member must not come into a cluster with authentication and these members. There, even
+ * permitted writes are applied differently.
+ */
+export function unpatchedPeerProblem(members: readonly Release[]): string | undefined {
+  const old = members.flatMap(({ name, version = "" }) => {
+    const needed = neededPatch(version, true);
+    return needed === undefined ? [] : `${name} from ${version} to ${needed}`;
   });
+  if (old.length === 0) return undefined;
+  return `with authentication, etcdx would reject writes that older patch releases of etcd acknowledge: upgrade ${old.join(", ")} first, stop all members before you migrate them, or set --allow-unpatched-peers`;
 }
 
 interface Release {
@@ -32,47 +39,31 @@ interface Release {
   readonly version: string | undefined;
 }
 
-function* differences(members: readonly Release[], { hasRoot, ambiguousRoles }: AuthFacts) {
+function* differences(members: readonly Release[], { hasRoot }: AuthFacts) {
   for (const [version = "", group] of Map.groupBy(members, (member) => member.version)) {
-    const [, minor = "", patch] = /^(\d+\.\d+)\.(\d+)/.exec(version) ?? [];
-    const least = PATCHES_MIN[minor];
-    if (least === undefined || Number(patch) >= (hasRoot ? least.withAuth : least.plain)) continue;
+    const needed = neededPatch(version, hasRoot);
+    if (needed === undefined) continue;
     yield {
       summary: `etcd ${version} applies some requests differently from etcdx`,
       evidence: `the data of ${group.map(({ name }) => name).join(", ")} can then differ from that of an etcdx member`,
-      fix: `upgrade etcd to ${minor}.${least.withAuth} or later first`,
+      fix: `upgrade etcd to ${needed} or later first`,
       command: STATUS,
       page: "migration.md#upgrade-etcd-first",
-    };
-  }
-  for (const role of ambiguousRoles.slice(0, ROLES_NAMED_MAX)) {
-    yield {
-      summary: `etcd and etcdx may order the permissions of role ${role} differently`,
-      evidence: `it has more than ${ORDERED_PERMISSIONS_MAX} permissions, of which some start at the same key, so a repeated grant can give the members different data`,
-      fix: "revoke a permission of this role before you grant it again, or split the role",
-      command: "etcdx ctl role list",
-      page: "migration.md#roles-with-many-permissions",
     };
   }
 }
 
 /** One line for each difference, for the checks before an etcdx member joins. */
 export function mixedClusterWarnings(members: readonly Release[], auth: AuthFacts): string[] {
-  const lines = Array.from(
+  return Array.from(
     differences(members, auth),
     (one) => `${one.summary}: ${one.evidence}; ${one.fix}`,
   );
-  return auth.problem === "" ? lines : [...lines, uncheckedText(auth)];
 }
-
-const uncheckedText = ({ problem }: AuthFacts): string =>
-  `not all roles were checked for permissions that etcd orders differently: ${problem}`;
-
-const UNREAD: AuthFacts = { hasRoot: false, ambiguousRoles: [], problem: "they were not read" };
 
 export const mixedCluster: Rule = ({ members, auth }) => {
   if (auth === undefined && !members.some(isEtcd)) return skipped("no member is known to run etcd");
-  const known = auth ?? UNREAD;
+  const known = auth ?? { hasRoot: false };
   const releases = members.map(({ name, status }) => ({ name, version: status?.version }));
   // The owner of a cluster without etcdx may plan no migration, and a warning changes the exit code.
   const isMixed = members.some(({ metrics }) => metrics?.isEtcdx);
@@ -84,7 +75,7 @@ export const mixedCluster: Rule = ({ members, auth }) => {
       advice: `To run etcd and etcdx members together, ${fix}. The current state:`,
     };
   });
-  return [...findings, known.problem === "" ? PASSED : skipped(uncheckedText(known))];
+  return [...findings, PASSED];
 };
 
 /** etcd 3.5 enforces only the type of alarm that was raised last, and none once either is disarmed. */

@@ -21,6 +21,8 @@ export interface Logins {
   readonly passwords: Passwords;
   readonly tokens: Tokens;
   readonly access: Access;
+  /** Whether a grant that would not narrow its range is rejected. */
+  readonly checksGrants: boolean;
   /** Only an observer has it. */
   readonly logInLocally: ((username: string) => AuthenticatedResult) | undefined;
 }
@@ -38,7 +40,7 @@ export function buildLogins(base: MemberBase): Logins {
     return { kind: "authenticated", username, token, authRevision: auth.revision };
   };
   const logInLocally = base.config.isObserver ? logIn : undefined;
-  return { auth, passwords, tokens, access, logInLocally };
+  return { auth, passwords, tokens, access, logInLocally, checksGrants: !base.config.isCalledEtcd };
 }
 
 function buildTokens({ config, engines, member, clock, random, logger }: MemberBase): Tokens {

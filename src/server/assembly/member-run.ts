@@ -245,8 +245,11 @@ export class MemberRun {
     await takeOverGoDirectory(disk, paths, {
       clock,
       logger,
-      checkPeers: (urls) =>
-        rejectOldPeers(this.#ports.client, this.#config.forceNewCluster ? [] : urls),
+      dropsV2Keys: this.#config.dropsV2Keys,
+      checkPeers: (peers, hasAuth) =>
+        rejectOldPeers(this.#ports.client, this.#config.forceNewCluster ? [] : peers, {
+          needsPatches: hasAuth && !this.#config.allowsUnpatchedPeers,
+        }),
     });
     const opened = await openMember(disk, paths, {
       bootstrapMode: bootstrapMode(this.#ports.client, this.#config, logger),

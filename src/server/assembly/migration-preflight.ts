@@ -3,23 +3,27 @@
 // What `--check-config` adds for a data directory of etcd. It only reads, so etcd may be running.
 
 import { statSync } from "node:fs";
-import { Role } from "../../api/gen/authpb.ts";
 import { CLUSTER_VERSION, withoutPatch } from "../../api/versions.ts";
 import { siBytes } from "../../base/si-bytes.ts";
 import { plannedDiskBytes, secondCopyBytes } from "../../base/space.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
-import { WireReader } from "../../base/wire-reader.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
 import {
   type AuthFacts,
-  hasAmbiguousOrder,
   mixedClusterWarnings,
+  unpatchedPeerProblem,
 } from "../../core/diagnosis/index.ts";
 import { isBefore35, tooOldFor } from "../../core/membership/index.ts";
 import { QUOTA_BYTES_DEFAULT } from "../../core/quota/index.ts";
 import { diskSpace } from "../../platform/disk-space.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
-import { dataPaths, isGoDataDirectory } from "../bootstrap/index.ts";
+import {
+  type DataPaths,
+  dataPaths,
+  isAuthEnabled,
+  isGoDataDirectory,
+  version2Problem,
+} from "../bootstrap/index.ts";
 import { joinUrls, parseInitialCluster, type ServerConfig } from "../config/index.ts";
 import { fetchCluster, fetchVersions } from "../peers/index.ts";
 import { oldPeerText } from "./old-peers.ts";
@@ -66,7 +70,13 @@ export async function migrationFindings(config: ServerConfig): Promise<Preflight
     version: versions && escapeForTerminal(versions.server),
   }));
   // A single member matters too: the import applies the end of etcd's WAL.
-  const differences = mixedClusterWarnings(releases, storedAuthFacts(paths.goDatabase));
+  const auth = storedAuthFacts(paths.goDatabase);
+  const differences = mixedClusterWarnings(releases, auth);
+  const others = releases.filter((_, at) => peers[at]?.isSelf === false);
+  const refusals = [
+    auth.isEnabled && !config.allowsUnpatchedPeers ? unpatchedPeerProblem(others) : undefined,
+    config.dropsV2Keys ? undefined : storedVersion2Problem(paths),
+  ];
   return [
     ...spaceFindings(statSync(paths.goDatabase).size, limitBytes - usedBytes),
     ...quotaFindings(
@@ -75,6 +85,7 @@ export async function migrationFindings(config: ServerConfig): Promise<Preflight
       limitBytes,
     ),
     ...peerFindings(peers, config.clusterVersionMax),
+    ...refusals.flatMap((text): PreflightFinding[] => (text ? [{ level: "problem", text }] : [])),
     ...differences.map((text): PreflightFinding => ({ level: "warning", text })),
     { level: "warning", text: SANDBOX },
     { level: "warning", text: startScripts },
@@ -111,21 +122,24 @@ function reportedBytes(path: string): number {
   }
 }
 
-function storedAuthFacts(path: string): AuthFacts {
+function storedVersion2Problem(paths: DataPaths): string | undefined {
+  try {
+    return version2Problem(new NodeDisk(), paths);
+  } catch {
+    // etcd may be writing. The takeover checks again.
+    return undefined;
+  }
+}
+
+function storedAuthFacts(path: string): AuthFacts & { readonly isEnabled: boolean } {
   const file = new NodeDisk().open(path, "read");
   try {
     const reader = new BoltReader(file);
     const hasRoot = reader.bucket("authUsers")?.get(Buffer.from("root")) !== undefined;
-    const ambiguousRoles: string[] = [];
-    const cursor = reader.bucket("authRoles")?.cursor();
-    for (let found = cursor?.first(); cursor && found; found = cursor.next()) {
-      const { name, keyPermission } = Role.read(WireReader.lenient(cursor.value));
-      if (hasAmbiguousOrder(keyPermission)) ambiguousRoles.push(escapeForTerminal(name));
-    }
-    return { hasRoot, ambiguousRoles, problem: "" };
+    return { hasRoot, isEnabled: isAuthEnabled(reader) };
   } catch {
-    const problem = "etcd may have been writing its database, so run this check again";
-    return { hasRoot: true, ambiguousRoles: [], problem };
+    // etcd may be writing. The takeover checks again.
+    return { hasRoot: true, isEnabled: false };
   } finally {
     file.close();
   }

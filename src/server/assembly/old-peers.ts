@@ -6,7 +6,8 @@
 import { MIN_CLUSTER_VERSION } from "../../api/versions.ts";
 import { pause } from "../../base/contracts/timers.ts";
 import { isListedAsObserver } from "../../base/observer.ts";
-import { isBefore35, mayHave34Members } from "../../core/membership/index.ts";
+import { unpatchedPeerProblem } from "../../core/diagnosis/index.ts";
+import { isBefore35, type Member, mayHave34Members } from "../../core/membership/index.ts";
 import { DataDirError } from "../bootstrap/index.ts";
 import { fetchVersions, type PeerClient } from "../peers/index.ts";
 import type { Assembly } from "./assembly.ts";
@@ -24,17 +25,21 @@ export function oldPeerText(urls: readonly string[], version: string): string {
   );
 }
 
-/** Rejects if one of the members, each given by its peer URLs, responds as etcd 3.4 or earlier. */
+/** Rejects if one of the members responds as etcd 3.4 or earlier, or with `needsPatches` as an unpatched release. */
 export async function rejectOldPeers(
   client: PeerClient,
-  peerUrls: readonly (readonly string[])[],
+  peers: readonly Member[],
+  { needsPatches = false } = {},
 ): Promise<void> {
-  const check = async (urls: readonly string[]): Promise<void> => {
-    const version = (await fetchVersions(client, urls))?.server;
-    if (version === undefined || !isBefore35(version)) return;
-    throw new DataDirError(oldPeerText(urls, version));
+  const check = async ({ name, peerUrls }: Member) => {
+    const version = (await fetchVersions(client, peerUrls))?.server;
+    if (version !== undefined && isBefore35(version))
+      throw new DataDirError(oldPeerText(peerUrls, version));
+    return { name, version };
   };
-  await Promise.all(peerUrls.map(check));
+  const releases = await Promise.all(peers.map(check));
+  const problem = needsPatches ? unpatchedPeerProblem(releases) : undefined;
+  if (problem !== undefined) throw new DataDirError(problem);
 }
 
 /**
@@ -64,10 +69,7 @@ export async function publishWhenSafe(assembly: Assembly, cleanup: Cleanup): Pro
   while (!isStopped && !(await loop.until(hasLeader, config.requestTimeoutMs))) warn("timeout");
   if (isStopped) return;
   const others = membership.members().filter(({ id }) => id !== identity.memberId);
-  const asked = rejectOldPeers(
-    client,
-    others.map(({ peerUrls }) => peerUrls),
-  );
+  const asked = rejectOldPeers(client, others);
   await Promise.race([asked, loop.until(isSafe, VERSIONS_WAIT_MS)]);
   if (!mayHave34Members(membership)) return member.join(config.name, urls);
   const isCaughtUp = (): Promise<boolean> =>

@@ -39,4 +39,9 @@ export { readClusterOrigin, writeClusterOrigin } from "./origin-file.ts";
 export { type ArrivingState, installReceivedStore, receiveStore } from "./received-store.ts";
 export type { LocalDisk, Rejoining, StartPlan } from "./rejoin.ts";
 export { rejoinedIds } from "./rejoined-ids.ts";
-export { isGoDataDirectory, takeOverGoDirectory } from "./takeover/index.ts";
+export {
+  isAuthEnabled,
+  isGoDataDirectory,
+  takeOverGoDirectory,
+  version2Problem,
+} from "./takeover/index.ts";

@@ -162,6 +162,8 @@ function readClustering(settings: Settings) {
     followerCommit: settings.bool("follower-commit"),
     earlyApply: settings.bool("early-apply"),
     redirectsClients: settings.bool("redirect-clients"),
+    allowsUnpatchedPeers: settings.bool("allow-unpatched-peers"),
+    dropsV2Keys: settings.list("v2-deprecation").some((stage) => stage !== "write-only"),
     forceNewCluster: settings.bool("force-new-cluster"),
     isObserver: settings.bool("observer"),
     hasClientPolicy: settings.isSet("listen-client-urls"),

@@ -57,6 +57,7 @@ test("every option of the reference is in the table once, with its variable", ()
   for (const name of names) if (name.startsWith("audit-log")) names.delete(name);
   names.delete("bootstrap-despite-backups");
   names.delete("observer");
+  names.delete("allow-unpatched-peers");
   names.delete("early-apply");
   names.delete("max-cluster-version");
   names.delete("redirect-clients");

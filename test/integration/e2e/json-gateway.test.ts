@@ -181,3 +181,18 @@ test("the command line is served and logged without its credentials", async () =
     expect(page + member.log).not.toContain("secret-");
   }
 });
+
+test("a grant that would leave the permission to write is rejected", async () => {
+  await post("auth/role/add", { name: "narrowed" });
+  const grant = async (perm: object) =>
+    (await post("auth/role/grant", { name: "narrowed", perm })).text();
+  await grant({ permType: "READ", key: a });
+  await grant({ permType: "READWRITE", key: a, range_end: b });
+  expect(await grant({ permType: "READ", key: a, range_end: b })).toContain("revoke-permission");
+  await post("auth/role/revoke", { role: "narrowed", key: a, range_end: b });
+  await grant({ permType: "READ", key: a, range_end: b });
+  const { perm } = (await (await post("auth/role/get", { role: "narrowed" })).json()) as {
+    perm: object;
+  };
+  expect(perm).toEqual([{ key: a }, { key: a, range_end: b }]);
+});

@@ -178,6 +178,8 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "compaction-sleep-interval": [`${ownFlags}/member.test.ts`, "--compaction-batch-limit"],
   "max-learners": [`${ownFlags}/member.test.ts`, "--max-learners"],
   "unsafe-no-fsync": [`${ownFlags}/member.test.ts`, "--unsafe-no-fsync"],
+  "allow-unpatched-peers": ["test/interop/unpatched-peers.test.ts", "--allow-unpatched-peers"],
+  "v2-deprecation": ["test/interop/takeover.test.ts", "--v2-deprecation"],
   "force-new-cluster": [`${ownFlags}/clustering.test.ts`, "--force-new-cluster"],
   "config-file": ["src/commands/server/run.test.ts", "the configuration file is read"],
   "check-config": ["src/commands/server/check.test.ts", "tells what holds"],

@@ -6,20 +6,23 @@ import { DIRECTORY_MODE } from "../../../base/file-modes.ts";
 import { openLmdbBackend } from "../../../core/backend/index.ts";
 import { BoltError } from "../../../core/bolt/index.ts";
 import { EtcdDbError } from "../../../core/etcd-db/index.ts";
+import type { Member } from "../../../core/membership/index.ts";
 import { databaseFileName } from "../../../core/snap/index.ts";
 import { Wal } from "../../../core/wal/index.ts";
 import { type ImportDependencies, importRows } from "../../../store-conversion/index.ts";
 import { rescue } from "../check-position.ts";
 import { DataDirError, type DataPaths } from "../data-dir.ts";
 import { corrupt, type GoDatabase, openGoDatabase } from "./go-database.ts";
-import { type GoLog, keysOfVersion2, readGoLog, rebuildMembership, termAt } from "./go-log.ts";
-import { checkServed } from "./served-directory.ts";
+import { type GoLog, readGoLog, rebuildMembership, termAt } from "./go-log.ts";
+import { checkServed, isAuthEnabled, version2Problem } from "./served-directory.ts";
 
 const CALLER = "takeover/import-database.ts";
 
 export interface TakeoverDependencies extends ImportDependencies {
   /** Rejects if the member's peers cannot run together with this version. */
-  readonly checkPeers?: (peerUrls: readonly (readonly string[])[]) => Promise<void>;
+  readonly checkPeers?: (peers: readonly Member[], hasAuth: boolean) => Promise<void>;
+  /** Whether keys of the v2 API may be left behind. */
+  readonly dropsV2Keys?: boolean;
 }
 
 /** Checks the database against the WAL, and copies it into a new store in `importing`. */
@@ -47,8 +50,10 @@ export async function importDatabase(
     const database = openGoDatabase(file);
     const { consistentIndex, term } = database;
     checkReach(paths, path, log, consistentIndex);
-    const oldPeers = await checkServed(disk, paths, database, log);
-    await dependencies.checkPeers?.(oldPeers);
+    const peers = await checkServed(disk, paths, database, log);
+    const loss = dependencies.dropsV2Keys ? undefined : version2Problem(disk, paths, log);
+    if (loss !== undefined) throw new DataDirError(loss);
+    await dependencies.checkPeers?.(peers, isAuthEnabled(database.reader));
     disk.makeDirectory(importing, DIRECTORY_MODE);
     const boundary = { consistentIndex, term: term === 0 ? termAt(log, consistentIndex) : term };
     const options = { boundary, withMembership: database.hasMembership };
@@ -61,13 +66,6 @@ export async function importDatabase(
       "consistent-index": consistentIndex,
     };
     logger.log("info", CALLER, "imported the database of Go etcd", fields);
-    const left = keysOfVersion2(disk, paths, log);
-    if (left > 0) {
-      const text =
-        "keys of the v2 API were not imported; to read them, use etcd 3.5 or earlier on a " +
-        "copy of the directory from before the takeover";
-      logger.log("warn", CALLER, text, { keys: left });
-    }
   } catch (cause) {
     if (cause instanceof BoltError || cause instanceof EtcdDbError) throw corrupt(path, cause);
     throw cause;

@@ -1,27 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { AUTH_KEY_NAMES } from "../../../api/storage-schema.ts";
 import { MIN_CLUSTER_VERSION } from "../../../api/versions.ts";
 import type { Disk } from "../../../base/contracts/disk.ts";
 import { decodeRequest } from "../../../core/apply/index.ts";
 import { type Backend, openMemoryBackend } from "../../../core/backend/index.ts";
 import type { BoltReader } from "../../../core/bolt/index.ts";
-import { ClusterMembership, isBefore35, tooOldFor } from "../../../core/membership/index.ts";
+import {
+  ClusterMembership,
+  isBefore35,
+  type Member,
+  tooOldFor,
+} from "../../../core/membership/index.ts";
 import { type Entry, EntryType } from "../../../core/raft/index.ts";
 import { DataDirError, type DataPaths } from "../data-dir.ts";
 import { corrupt, type GoDatabase } from "./go-database.ts";
-import { type GoLog, rebuildMembership } from "./go-log.ts";
+import { type GoLog, keysOfVersion2, readGoLog, rebuildMembership } from "./go-log.ts";
 
 /**
  * Refuses an etcd directory that this version cannot serve, with a `DataDirError`. The decision
  * depends on its database, or on its `.snap` file before 3.6, and on the later entries of the WAL.
- * Returns the peer URLs of the members if some of them may run etcd 3.4, and otherwise none.
+ * Returns the other members if their versions matter: some may run etcd 3.4, or authentication is enabled.
  */
 export async function checkServed(
   disk: Disk,
   paths: DataPaths,
   database: GoDatabase,
   log: GoLog,
-): Promise<(readonly string[])[]> {
+): Promise<Member[]> {
   const { reader, path, hasMembership, consistentIndex } = database;
   const backend = openMemoryBackend();
   try {
@@ -36,10 +42,25 @@ export async function checkServed(
     const isOld =
       isBefore35(membership.clusterVersion ?? MIN_CLUSTER_VERSION) && membership.size > 1;
     const others = membership.members().filter(({ id }) => id !== log.memberId);
-    return isOld ? others.map(({ peerUrls }) => peerUrls) : [];
+    return isOld || isAuthEnabled(reader) ? others : [];
   } finally {
     await backend.close();
   }
+}
+
+export function isAuthEnabled(reader: BoltReader): boolean {
+  return reader.bucket("auth")?.get(Buffer.from(AUTH_KEY_NAMES.enabled))?.[0] === 1;
+}
+
+/** Why a takeover would lose keys of the v2 API, which only a `.snap` file has. */
+export function version2Problem(
+  disk: Disk,
+  paths: DataPaths,
+  log = readGoLog(disk, paths),
+): string | undefined {
+  const keys = keysOfVersion2(disk, paths, log);
+  if (keys === 0) return undefined;
+  return `the data directory has keys of the v2 API (${keys}), which etcdx does not serve: copy those that you need with etcd 3.5, then set --v2-deprecation=write-only-drop-data`;
 }
 
 function copyMembers(reader: BoltReader, backend: Backend): void {
@@ -73,7 +94,7 @@ function checkVersion2({ wal }: DataPaths, { type, index, data }: Entry): void {
   throw new DataDirError(
     `entry ${index} of the WAL in ${wal} changes keys of the v2 API, which was removed after ` +
       "etcd 3.5; copy the keys you still need, start etcd 3.5 once more with --snapshot-count " +
-      "1, stop it with SIGTERM, and start this member again",
+      "1, stop it with SIGTERM, and start this member with --v2-deprecation=write-only-drop-data",
   );
 }
 

@@ -173,7 +173,7 @@ test.each([23, 28])("a question about a member's health at entry %d does not", a
   expect(isGoDataDirectory(disk, paths)).toBe(false);
 });
 
-test("keys of the version 2 API that only the snapshot has are left behind, and counted", async () => {
+test("keys of the version 2 API that only the snapshot has are left behind only with consent", async () => {
   const paths = goDirectory();
   const path = join(paths.snap, "0000000000000002-0000000000000015.snap");
   const { data, metadata } = decodeSnapFile(readFileSync(path), path);
@@ -183,10 +183,11 @@ test("keys of the version 2 API that only the snapshot has are left behind, and 
   dump.Root.Children["1"].Children = { old1: file, folder };
   const changed = Buffer.from(JSON.stringify(dump));
   writeFileSync(path, encodeSnapFile({ data: changed, metadata }));
-  const log = vi.fn();
-  await takeOverGoDirectory(disk, paths, { ...outside, logger: { ...outside.logger, log } });
-  const text = expect.stringMatching(/^keys of the v2 API were not imported/);
-  expect(log).toHaveBeenCalledWith("warn", expect.any(String), text, { keys: 3 });
+  const before = filesIn(paths);
+  await expect(takeOverGoDirectory(disk, paths, outside)).rejects.toThrow("keys of the v2 API (3)");
+  expect(filesIn(paths)).toEqual(before);
+  await takeOverGoDirectory(disk, paths, { ...outside, dropsV2Keys: true });
+  expect(isGoDataDirectory(disk, paths)).toBe(false);
 });
 
 test("a database that is cut off is named with the place, and nothing changes", async () => {
