@@ -34,12 +34,11 @@ export interface EmbedOptions {
   readonly logger?: Logger;
 }
 
-/** The test defaults: free ports, and no fsync. */
+/** The test defaults: free ports. */
 const TEMPORARY_FLAGS: readonly string[] = [
   "--listen-client-urls=http://127.0.0.1:0",
   "--advertise-client-urls=http://127.0.0.1:0",
   "--listen-peer-urls=http://127.0.0.1:0",
-  "--unsafe-no-fsync",
 ];
 
 /**
@@ -71,7 +70,10 @@ export async function startEtcd(
   try {
     const dataDir = `--data-dir=${folder.path}`;
     const quiet = { logger: silentLogger, ...options };
-    const member = await startWith([dataDir, ...TEMPORARY_FLAGS, ...extra], quiet);
+    // Only data that is deleted afterwards can do without syncs.
+    const isKept = extra.some((word) => /^--?data-dir(=|$)/.test(word));
+    const storage = isKept ? [] : [dataDir, "--unsafe-no-fsync"];
+    const member = await startWith([...storage, ...TEMPORARY_FLAGS, ...extra], quiet);
     return disposable(member, () => folder.remove());
   } catch (error) {
     folder.remove();

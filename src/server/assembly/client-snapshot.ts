@@ -7,20 +7,21 @@ import type { Peers } from "./peers.ts";
 const CALLER = "assembly/client-snapshot.ts";
 
 /**
- * The state for `snapshot save`. As in etcd, a member that cannot be current sends what it has. It sends
- * less than it has applied only as a last survivor.
+ * The state for `snapshot save`. The member first catches up with all acknowledged writes. If it cannot, it
+ * sends what it has, as in etcd, unless it `mustBeCurrent`. It sends less than it has applied only as a last survivor.
  */
 export async function openClientSnapshot(
   base: MemberBase,
   { links }: Peers,
+  mustBeCurrent: boolean,
 ): ReturnType<MemberBase["exportStore"]> {
   const { config, member, logger } = base;
-  const warn = (cause: string, nextStep: string): void =>
-    logger.log("warn", CALLER, `${cause}; it may lack acknowledged writes`, {
-      "next-step": nextStep,
-    });
-  // A follower may have acknowledged writes that not even the leader has applied.
-  if (config.followerCommit && !(await catchUp(member.loop, config))) {
+  const warn = (cause: string, nextStep: string): void => {
+    const text = `${cause}; it may lack acknowledged writes`;
+    if (mustBeCurrent) throw new Error(`${text}: use another member, or add --allow-stale`);
+    logger.log("warn", CALLER, text, { "next-step": nextStep });
+  };
+  if (!(await catchUp(member.loop, config))) {
     warn(
       "no quorum has confirmed the snapshot",
       "if the quorum is lost, stop the member and run etcdx util recover",

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { CURRENT_SNAPSHOT } from "../../../api/current-snapshot.ts";
 import { formatGoDuration } from "../../../base/go-duration.ts";
 import { siBytes } from "../../../base/si-bytes.ts";
 import { type Call, command } from "../../../cli/command.ts";
@@ -7,6 +8,7 @@ import { commandDeadline, openSession, withClient } from "../../../cli/connect.t
 import { PartFile } from "../../../cli/ctl/part-file.ts";
 import { pickSnapshotSource } from "../../../cli/ctl/snapshot-source.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
+import { boolFlag } from "../../../cli/flags/flag.ts";
 import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
 import { type LogFields, logLine } from "../../../cli/terminal/log-line.ts";
 import { catchStopSignals } from "../../../cli/terminal/stop-signals.ts";
@@ -28,6 +30,11 @@ export const snapshotSave = command({
   synopsis: "save <filename>",
   args: {
     filename: { name: "filename", required: true, description: "file to create or overwrite" },
+  },
+  ownFlags: {
+    "allow-stale": boolFlag(
+      "without a quorum, save what the member has, which may lack acknowledged writes",
+    ),
   },
   run,
 });
@@ -60,7 +67,9 @@ async function run(call: Call): Promise<number> {
   }
   const { values, terminal } = call;
   const signals = catchStopSignals();
+  const mayBeStale = call.program.isExact === true || values.bool("allow-stale");
   const limits: CallOptions = {
+    ...(mayBeStale ? {} : { metadata: { [CURRENT_SNAPSHOT]: "true" } }),
     signal: signals.signal,
     ...(values.changed(TIMEOUT_FLAG) ? { deadlineMs: commandDeadline(values) } : {}),
   };

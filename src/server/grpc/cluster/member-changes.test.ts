@@ -184,17 +184,14 @@ test("a removal finds a stalled voter that has had nothing to write", async () =
 });
 
 test.each([
-  [true, 0, 1],
-  [true, 1, 0],
-  [false, 0, 0],
+  [true, 0, true],
+  [true, 1, false],
+  [false, 0, false],
 ])(
-  "with --add-as-learner %s and %i places for learners, a new voter gets %i warnings",
-  async (addsAsLearner, learnersMax, count) => {
-    const texts: string[] = [];
-    const log: typeof silentLogger.log = (level, _, text) => texts.push(`${level}: ${text}`);
-    const logger = { ...silentLogger, log };
-    await changesOf([], addsAsLearner, false, { learnersMax, logger }).add(["http://a:1"], false);
-    const warning = "warn: a new member counts for the quorum before it has started";
-    expect(texts.filter((text) => text.startsWith("warn"))).toEqual(Array(count).fill(warning));
+  "with --add-as-learner %s and %i places for learners, a second voter is rejected: %s",
+  async (addsAsLearner, learnersMax, isRejected) => {
+    const changes = changesOf([], addsAsLearner, false, { learnersMax });
+    const outcome = await changes.add(["http://a:1"], false);
+    expect(outcome.kind === "refused").toBe(isRejected);
   },
 );

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
+import { GrpcCode, type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import type { Clock } from "../../../base/contracts/clock.ts";
 import type { Logger } from "../../../base/contracts/logger.ts";
 import { settlesWithin, type Timers } from "../../../base/contracts/timers.ts";
@@ -23,6 +23,12 @@ import type { PreparedRequest, ReplicaHandle } from "../../replica/index.ts";
 import { refusalStatus } from "../error-status.ts";
 
 const CALLER = "grpc/cluster/member-changes.ts";
+/** With more voters, the strict check ensures that the running ones stay a quorum. */
+const WOULD_STOP_WRITES: RpcError = {
+  code: GrpcCode.failedPrecondition,
+  message:
+    "etcdx: a second voter would stop all writes until it has started, and there is no place for a learner: start, promote or remove the learner first",
+};
 /** A member that was unreachable within this time does not count as healthy. */
 const HEALTHY_MS = 5000;
 /** How long a removal waits for the entry with which it tests the voters' disks. */
@@ -107,14 +113,11 @@ export class MemberChanges {
     const nowSeconds = Math.floor(this.#dependencies.clock.unixMs() / 1000);
     const id = (isFuture ? futureVoterId : addedMemberId)(peerUrls, nowSeconds, sha1);
     if (error !== undefined) return this.#reject("add", id, error);
+    const isAlone = this.#dependencies.isStrict && this.#voters().length === 1;
+    if (addsAsLearner && !joinsAsLearner && isAlone) return refused(WOULD_STOP_WRITES);
     const member = { id, peerUrls, name: "", clientUrls: [], isLearner: joinsAsLearner };
     if (displaced !== undefined) await this.#propose({ kind: "promote", id: displaced.id });
     const outcome = await this.#propose({ kind: "add", member });
-    if (addsAsLearner && !joinsAsLearner && outcome.kind !== "refused") {
-      const text = "a new member counts for the quorum before it has started";
-      const fix = "--max-learners is reached: start the member now, or writes can stop";
-      this.#dependencies.logger.log("warn", CALLER, text, { "member-id": id.toString(16), fix });
-    }
     // A concurrent request has taken the last place for a learner.
     const isLate = outcome.kind === "refused" && outcome.error === rpcErrors.tooManyLearners;
     const isFullNow = members().filter((each) => each.isLearner).length >= learnersMax;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { CURRENT_SNAPSHOT } from "../../../api/current-snapshot.ts";
 import { SnapshotRequest, SnapshotResponse } from "../../../api/gen/etcdserverpb.ts";
 import { GrpcCode, rpcErrors } from "../../../api/rpc-errors.ts";
 import type { Clock } from "../../../base/contracts/clock.ts";
@@ -44,7 +45,7 @@ export interface SnapshotOptions {
   readonly clock: Clock;
   readonly delay: (delayMs: number) => Promise<void>;
   /** Exports the applied state; rejects with the operating system's error. */
-  readonly open: () => Promise<DatabaseStream>;
+  readonly open: (mustBeCurrent: boolean) => Promise<DatabaseStream>;
   /** Empty until the cluster version is decided. */
   readonly version: () => string;
   readonly failed: (error: Error) => void;
@@ -77,7 +78,7 @@ export class SnapshotService {
     const { call } = reader;
     try {
       if (!(await this.#enter(reader))) return;
-      const database = await this.#options.open();
+      const database = await this.#options.open(call.metadata.get(CURRENT_SNAPSHOT) === "true");
       try {
         await this.#send(reader, database);
       } finally {
