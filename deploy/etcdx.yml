@@ -12,6 +12,8 @@ rejoin: true
 redirect-clients: true
 # A member serves what a quorum has stored, also while its own disk is slow or stalled.
 early-apply: true
+# History older than this is compacted. Without compaction, it fills the quota.
+auto-compaction-retention: 1h
 # One member saves a backup each hour. Here they share the data volume: older ones are deleted early to
 # keep space for the store, and all are lost with the disk. Upload them, or use another volume and add it
 # to ReadWritePaths= in the unit.

@@ -27,6 +27,31 @@ spec:
   ports:
     - { name: client, port: 2379 }
 ---
+# The members have no TLS and no login, so this decides who may read and write all keys.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: etcd
+spec:
+  podSelector:
+    matchLabels: { app: etcd }
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{ port: 2379 }, { port: 2380 }, { port: 2381 }, { port: 2382 }]
+      from:
+        - podSelector:
+            matchLabels: { app: etcd }
+    - ports: [{ port: 2379 }]
+      from:
+        - podSelector:
+            matchLabels: { etcd-client: "true" }
+    - ports: [{ port: 2381 }]
+      from:
+        - podSelector:
+            matchLabels: { app: etcd-controller }
+        - namespaceSelector:
+            matchLabels: { kubernetes.io/metadata.name: monitoring }
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -128,6 +153,8 @@ spec:
             # - --redirect-clients
             # A member serves what a quorum has stored, also while its own disk is slow or stalled.
             # - --early-apply
+            # Without compaction, history fills the quota.
+            - --auto-compaction-retention=1h
             # Lost with the pod's volume: upload the backups with --backup-to.
             - --backup-dir=/var/lib/etcd/backups
           ports:
@@ -182,10 +209,9 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          # Needs the space of docs/space.md#disk-space, and one database per backup. Backups are
-          # deleted early to fit: this holds all 48 up to 180 MB. Small values that fill the default
-          # quota of 2 GiB need 20Gi.
-          requests: { storage: 10Gi }
+          # Holds the default quota of 2 GiB: see docs/space.md#disk-space. Backups are deleted early to
+          # fit. An installed StatefulSet must keep the size that it has.
+          requests: { storage: 20Gi }
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -1,6 +1,6 @@
 # The recommended values; see docs/kubernetes.md. Needs cert-manager and the Prometheus Operator.
 # Also set image.repository, backups.to and backups.recipients.
-# For a new cluster, set storage.size by docs/space.md#disk-space. An upgrade cannot change it.
+# With a larger quota, set storage.size by docs/space.md#disk-space. An upgrade cannot change it.
 
 # An upgrade then terminates no ready pod while a member is down, however long that takes.
 updateStrategy: OnDelete

@@ -73,13 +73,16 @@ audit:
 service:
   # ClusterIP, which is the default, NodePort or LoadBalancer.
   type: ""
+  # Allow the last two without TLS, authentication and the NetworkPolicy.
+  allowUnprotected: false
   labels: {}
   annotations: {}
 
-# The data volumes. The default size does not hold a full default quota: see docs/space.md#disk-space.
-# A later change needs the manual's procedure.
+# The data volumes. A later change needs the manual's procedure.
 storage:
-  size: 8Gi
+  # If empty, an installed release keeps its size, and a new one gets 16Gi, which holds a full default quota.
+  # Tools that only render the chart, such as Argo CD, cannot see the installed size: set it there.
+  size: ""
   className: ""
   annotations: {}
 

@@ -94,7 +94,7 @@ test("the members may only read their StatefulSet", () => {
 
 test("the StatefulSet differs from the released one only in its pod template", () => {
   const { template: _, ...fixed } = set?.spec ?? {};
-  const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "10Gi" } } };
+  const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "20Gi" } } };
   expect(fixed).toEqual({
     ...{ serviceName: "etcd", replicas: 3, podManagementPolicy: "Parallel" },
     selector: { matchLabels: { app: "etcd" } },

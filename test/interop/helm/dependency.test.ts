@@ -52,11 +52,6 @@ test("the README has every value with its default", () => {
   expect(listed).toEqual(new Map(entries(valuesIn("values.yaml"))));
 });
 
-test("the installation commands set the planned volume", () => {
-  for (const text of [README, blocksOf("kubernetes.md", "Install")[0]?.text])
-    expect(new Set(text?.match(/(?<=size(=|: ))\w+/g))).toEqual(new Set([plannedSize(2)]));
-});
-
 describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("as a dependency, the chart", () => {
   test.each([
     [{ nameOverride: "kv" }, "db-kv", "kv"],
@@ -155,6 +150,30 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("as a dependency, the ch
   ])("packaged for %s, with the image %j runs %s", async (published, image, expected) => {
     const of = await render({ image: { ...image, tag: "1" } }, packagedChart(published));
     expect(imagesIn(of())).toEqual(Array(3).fill(`${expected}:1`));
+  });
+
+  test("embedded twice, needs two names", async () => {
+    const parent = tempDir();
+    const aliases = ["a", "b"].map((alias) => ({ name: "etcdx", alias, version: "0.x" }));
+    const chart = { apiVersion: "v2", name: "p", version: "1.0.0", dependencies: aliases };
+    writeFileSync(join(parent, "Chart.yaml"), JSON.stringify(chart));
+    cpSync(CHART, join(parent, "charts/etcdx"), { recursive: true });
+    await expect(render({}, parent)).rejects.toThrow("two embedded charts are both named");
+    expect((await render({ b: { nameOverride: "events" } }, parent))("StatefulSet")).toHaveLength(
+      2,
+    );
+  });
+
+  test("opens an unprotected Service to the outside only if a value allows it", async () => {
+    const open = { networkPolicy: { enabled: false }, service: { type: "NodePort" } };
+    await expect(render(open)).rejects.toThrow("set service.allowUnprotected");
+    for (const more of [
+      { auth: { rootPasswordSecret: "root" } },
+      { service: { ...open.service, allowUnprotected: true } },
+    ]) {
+      const types = (await render({ ...open, ...more }))("Service").map(({ spec }) => spec.type);
+      expect(types).toContain("NodePort");
+    }
   });
 
   test("packaged, gives import-values the repository of the parent's own values", async () => {
@@ -264,6 +283,7 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("as a dependency, the ch
     ["1E", {}, undefined],
     ["1e999", {}, undefined],
     ["large", quota("NaN"), undefined],
+    ["", {}, undefined],
     [null, quota(true), undefined],
     ["8192Mi", quota(GIB), undefined],
     ["20Gi", quota(8 * GIB), 8],

@@ -15,3 +15,14 @@
 {{- $bytes := int64 $quota | default 2147483648 }}
 {{- if gt $bytes 0 }}{{ mulf 7 $bytes | addf 0x1p30 }}{{ else }}0{{ end }}
 {{- end }}
+
+{{/* A claim template cannot be changed, so the default never differs from an installed size. */}}
+{{- define "etcdx.storageSize" -}}
+{{- $size := (.Values.storage).size }}
+{{- if not $size }}
+{{- range dig "spec" "volumeClaimTemplates" list (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcdx.name" .)) }}
+{{- if eq .metadata.name "data" }}{{ $size = .spec.resources.requests.storage }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $size | default "16Gi" }}
+{{- end }}

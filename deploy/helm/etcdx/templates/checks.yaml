@@ -1,5 +1,16 @@
 {{- $name := include "etcdx.name" . }}
 {{- $tls := .Values.tls }}
+{{- /* All charts of a release share this map. */}}
+{{- $claimed := printf "etcdx/%s" $name }}
+{{- if hasKey .Release $claimed }}
+{{- fail (printf "two embedded charts are both named %s: give the new one its own nameOverride" $name) }}
+{{- end }}
+{{- $_ := set .Release $claimed true }}
+{{- $service := .Values.service | default dict }}
+{{- $isProtected := or .Values.networkPolicy.enabled .Values.auth.rootPasswordSecret (eq (include "etcdx.scheme" .) "https") }}
+{{- if and (has $service.type (list "NodePort" "LoadBalancer")) (not $isProtected) (not $service.allowUnprotected) }}
+{{- fail (printf "a Service of the type %s would let anyone read and write all keys: enable tls, auth or networkPolicy, or set service.allowUnprotected" $service.type) }}
+{{- end }}
 {{- if or .Values.fullnameOverride .Values.nameOverride }}
 {{- $source := empty .Values.fullnameOverride | ternary "nameOverride or the release name" "fullnameOverride" }}
 {{- if gt (len $name) 52 }}

@@ -38,5 +38,5 @@ spec:
         storageClassName: {{ include "etcdx.text" . | trimPrefix "-" | quote }}
         {{- end }}
         resources:
-          requests: { storage: {{ quote $storage.size }} }
+          requests: { storage: {{ eq $claim "data" | ternary (include "etcdx.storageSize" $) $storage.size | quote }} }
     {{- end }}
