@@ -8,6 +8,7 @@ import { Event } from "../../api/gen/mvccpb.ts";
 import { decodeRequest } from "../../core/apply/index.ts";
 import { RECORDED_TERM_MIN } from "../../core/archive/index.ts";
 import { Wal, WalTail } from "../../core/wal/index.ts";
+import { readKeyFile, unsealed } from "../save/index.ts";
 import { ChangeLog, type ChangeLogOptions } from "./change-log.ts";
 import { WAL_FILES_MAX } from "./limits.ts";
 
@@ -141,4 +142,86 @@ test("after a power failure at any step, the log has what was synced, and can be
     { seeds: 6 },
   );
   expect(steps).toBeGreaterThan(100);
+});
+
+/** The revisions whose values can be read with what is in the directory. */
+function readable(disk: SimDisk, lastIndex: number): number[] {
+  const key = readKeyFile(disk, DIRECTORY)?.key;
+  return new WalTail(disk, DIRECTORY, 1).read(lastIndex, Infinity).flatMap((entry) => {
+    const text = Buffer.from(unsealed(entry, key)?.data ?? []).toString("latin1");
+    return (
+      /k(\d+)/
+        .exec(text.includes("vvvv") ? text : "")
+        ?.slice(1)
+        .map(Number) ?? []
+    );
+  });
+}
+
+test("a sealing log can read a value until it is archived, and then forgets it", async () => {
+  const disk = newDisk();
+  const sizes = { segmentBytes: 1 << 20, resumeBytes: 1 << 20 };
+  const open = () => new ChangeLog({ ...optionsFor(disk), sizes, isSealing: true });
+  let log = begin(disk);
+  addNext(log);
+  log.close();
+  log = open();
+  await log.sync();
+  const plainEnd = log.index;
+  addNext(log);
+  await log.sync();
+  log.forget(0);
+  expect(readable(disk, log.index)).toEqual([11, 12]);
+  log.forget(plainEnd);
+  expect(readable(disk, log.index)).toEqual([12]);
+  const archived = log.index;
+  addNext(log);
+  log.forget(archived);
+  log.close();
+  log = open();
+  expect(readable(disk, log.index)).toEqual([13]);
+  addNext(log);
+  log.forget(log.index);
+  expect(readable(disk, log.index)).toEqual([]);
+  log.close();
+  log = open();
+  expect(log.revision).toBe(14);
+  expect([log.matchLast(eventsOf(14, "other")), log.matchLast(eventsOf(14))]).toEqual([
+    false,
+    true,
+  ]);
+});
+
+test("after a power failure at any step, a sealing log can read all that is not archived", async () => {
+  const open = (disk: SimDisk) => new ChangeLog({ ...optionsFor(disk), isSealing: true });
+  await crashEverywhere(
+    {
+      prepare: () => {
+        const disk = newDisk();
+        begin(disk).close();
+        return { disk, archived: 10, synced: 10 };
+      },
+      run: async (world) => {
+        const log = open(world.disk);
+        for (let round = 0; round < 5; round++) {
+          const { index, revision } = log;
+          addNext(log);
+          await log.sync();
+          [world.archived, world.synced] = [revision, log.revision];
+          log.forget(index);
+        }
+      },
+      check: ({ disk, archived, synced }) => {
+        const log = open(disk);
+        expect(log.revision).toBeGreaterThanOrEqual(synced);
+        const needed = Array.from(
+          { length: log.revision - archived },
+          (_, at) => archived + 1 + at,
+        );
+        expect(readable(disk, log.index)).toEqual(expect.arrayContaining(needed));
+        expect(log.matchLast(eventsOf(log.revision))).toBe(true);
+      },
+    },
+    { seeds: 3 },
+  );
 });

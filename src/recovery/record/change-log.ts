@@ -18,8 +18,20 @@ import { EMPTY_CONF_STATE, type Entry, EntryType } from "../../core/raft/index.t
 import { lastValidSnapshot, Wal, type WalOptions } from "../../core/wal/index.ts";
 import { decodeMetadata, encodeMetadata, type Identity } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
+import {
+  firstKey,
+  nextKey,
+  readKeyFile,
+  sealed,
+  unsealed,
+  type WalKey,
+  writeKeyFile,
+} from "../save/index.ts";
 import { RESUME_BYTES_MAX, TRACKED_REVISIONS_MAX, WAL_FILES_MAX } from "./limits.ts";
 import { leasesOf } from "./watch-batch.ts";
+
+/** Stands for a transaction whose key is forgotten. */
+const FORGOTTEN = recordedData({ kind: "txn", message: EMPTY_BYTES }, 0);
 
 export interface EntryId {
   readonly index: number;
@@ -30,6 +42,8 @@ export interface ChangeLogOptions {
   readonly disk: Disk;
   readonly directory: string;
   readonly random: Random;
+  /** Whether values are encrypted: see `save/sealed-entries.ts`. */
+  readonly isSealing?: boolean;
   /** Sizes, which tests make small. */
   readonly sizes?: WalOptions & { readonly resumeBytes: number };
 }
@@ -48,6 +62,10 @@ export class ChangeLog {
   /** Of the last revision, computed when it is needed; empty if the events are unknown. */
   #digest: () => Uint8Array;
   #unreleasedBytes: number;
+  /** A start reads no file that ends before this entry. */
+  #releasedIndex: number;
+  /** The key after the one in the file, and the last entry that each may have sealed, or 0. */
+  #keys: { storedEnd: number; next: WalKey; nextEnd: number } | undefined;
   #syncing: Promise<void> | undefined;
 
   /** Creates a log that begins at this revision. */
@@ -64,11 +82,21 @@ export class ChangeLog {
 
   /** Opens an existing log. */
   constructor(options: ChangeLogOptions) {
-    const { disk, directory, sizes } = options;
+    const { disk, directory, sizes, isSealing = false } = options;
     const start = lastValidSnapshot(disk, directory) ?? { index: 0, term: 0 };
+    const keyFile = readKeyFile(disk, directory);
+    if (isSealing && keyFile?.isSealing !== true) {
+      // Any file is full at this size. Its plain values are deleted with it once they are archived.
+      const { wal } = Wal.open(disk, directory, start, { segmentBytes: 1 });
+      wal.syncNow();
+      wal.close();
+    }
     const { wal, metadata, hardState, entries } = Wal.open(disk, directory, start, sizes);
     const committed = entries.filter(({ index }) => index <= hardState.commit);
-    const end = recordedEnd(committed, createSha256);
+    const opened = committed.map(
+      (each) => unsealed(each, keyFile?.key) ?? { ...each, data: FORGOTTEN },
+    );
+    const end = recordedEnd(opened, createSha256);
     if (end === undefined) throw new Error(`${directory} is not a WAL of etcdx backup`);
     // A crash may have kept the snapshot of a gap without its marker. It must never be the last one.
     wal.saveSnapshot(start.index, start.term, EMPTY_CONF_STATE);
@@ -76,13 +104,21 @@ export class ChangeLog {
     wal.syncNow();
     this.#options = options;
     this.#wal = wal;
-    this.#digest = () => end.digest;
+    const isForgotten = equalBytes(end.digest, digestOf(EMPTY_BYTES, createSha256));
+    const noted = keyFile?.last.revision === end.revision ? keyFile.last.digest : EMPTY_BYTES;
+    this.#digest = () => (isForgotten ? noted : end.digest);
+    this.#releasedIndex = start.index;
     this.#unreleasedBytes = committed.reduce((sum, { data }) => sum + data.length, 0);
     this.identity = decodeMetadata(metadata);
     this.index = hardState.commit;
     this.durableIndex = hardState.commit;
     this.term = hardState.term;
     this.revision = end.revision;
+    if (!isSealing && keyFile === undefined) return;
+    this.#storeKey(keyFile?.key ?? firstKey(), this.index, this.index);
+    // The next sync releases the earlier files, and the archive gets an entry that needs no key.
+    this.#mark();
+    this.#unreleasedBytes = Number.POSITIVE_INFINITY;
   }
 
   get knowsLastRevision(): boolean {
@@ -136,6 +172,15 @@ export class ChangeLog {
     }
   }
 
+  /** Makes the values up to this entry unreadable, as far as no later entry has the same key. */
+  forget(archivedIndex: number): void {
+    for (let keys = this.#keys; keys !== undefined; keys = this.#keys) {
+      if (keys.storedEnd + keys.nextEnd === 0 || keys.storedEnd > archivedIndex) break;
+      this.#storeKey(keys.next, keys.nextEnd, 0);
+    }
+    if (this.#options.isSealing && archivedIndex >= this.#releasedIndex) this.#wal.purge(1);
+  }
+
   /** Not while a sync runs. */
   close(): void {
     this.#wal.close();
@@ -153,8 +198,18 @@ export class ChangeLog {
     const { index } = this;
     await this.#wal.sync();
     this.durableIndex = index;
-    if (releases) this.#wal.releaseTo(start);
+    if (releases) {
+      this.#wal.releaseTo(start + 1);
+      this.#releasedIndex = start;
+    }
     this.#wal.purge(WAL_FILES_MAX);
+  }
+
+  #storeKey(key: WalKey, storedEnd: number, nextEnd: number): void {
+    const { disk, directory, isSealing = false } = this.#options;
+    const last = { revision: this.revision, digest: this.#digest() };
+    writeKeyFile(disk, directory, { key, isSealing, last });
+    this.#keys = { storedEnd, next: nextKey(key), nextEnd };
   }
 
   #mark(): void {
@@ -171,9 +226,13 @@ export class ChangeLog {
 
   #append(requests: readonly RecordedRequest[]): void {
     const { term } = this;
+    const keys = this.#options.isSealing ? this.#keys : undefined;
     const entries = requests.map((request, at): Entry => {
       const data = recordedData(request, this.#options.random.intBelow(RANDOM_BOUND_MAX));
-      return { type: EntryType.normal, term, index: this.index + 1 + at, data };
+      const entry = { type: EntryType.normal, term, index: this.index + 1 + at, data };
+      if (keys === undefined || request.kind !== "txn") return entry;
+      keys.nextEnd = entry.index;
+      return sealed(entry, keys.next);
     });
     const commit = this.index + entries.length;
     this.#unreleasedBytes += this.#wal.append({ term, vote: 0n, commit }, entries).bytes;

@@ -130,7 +130,7 @@ export class Recorder {
     );
     const identity = { clusterId, memberId: BigInt(tag) + 1n };
     ChangeLog.create({ ...this.#options, directory: paths.wal }, identity, revision, term);
-    this.recording = new Recording(this.#options);
+    this.recording = new Recording(this.#options, true);
     return this.recording;
   }
 

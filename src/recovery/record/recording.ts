@@ -61,13 +61,17 @@ export class Recording {
   #gaps = { snapshots: 0, lastMs: Number.NEGATIVE_INFINITY, pausedUntilMs: 0 };
 
   /** Opens the change log, which must exist. */
-  constructor(options: RecordingOptions) {
+  constructor(options: RecordingOptions, isNew = false) {
     const { config, paths, clock, timers } = options;
-    const log = new ChangeLog({ ...options, directory: paths.wal });
+    const log = new ChangeLog({
+      ...options,
+      directory: paths.wal,
+      isSealing: config.recipients.length > 0,
+    });
     const isVerified = (): boolean => this.#following?.feed.isVerified === true;
     this.log = log;
     this.#options = options;
-    this.#witnesses = new WitnessFile(options.disk, paths.wal, log.index === 1);
+    this.#witnesses = new WitnessFile(options.disk, paths.wal, isNew);
     this.#snapshots = new Snapshots({
       ...options,
       ...config,
@@ -109,7 +113,12 @@ export class Recording {
     const repeat = (ms: number, work: () => unknown): Cancel =>
       timers.every(ms, () => void Promise.resolve().then(work).catch(failed));
     this.#cancels = [
-      repeat(SYNC_MS, () => log.sync()),
+      repeat(SYNC_MS, async () => {
+        await log.sync();
+        // A sync may add a marker, which no write follows in an idle cluster.
+        this.#jobs.onTurn();
+        this.#forgetArchived();
+      }),
       repeat(WITNESS_SAVE_MS, () => this.#witnesses.save()),
     ];
   }
@@ -171,6 +180,11 @@ export class Recording {
       await Promise.all([this.#jobs.stop(), this.#snapshots.stop()]);
       this.log.close();
     }
+    this.#forgetArchived();
+  }
+
+  #forgetArchived(): void {
+    this.log.forget(this.status.archive.chainEnd);
   }
 
   #skipped(after: number, reason: string): void {

@@ -42,6 +42,7 @@ import {
 } from "../files/index.ts";
 import { mayUpload, pendingDirectory, spaceAdvice } from "./own-files.ts";
 import type { Retention } from "./retention.ts";
+import { isSealed, readKeyFile, storedFingerprint, unsealed } from "./sealed-entries.ts";
 import type { PendingUpload } from "./uploads.ts";
 
 const CALLER = "save/archive-writer.ts";
@@ -131,14 +132,23 @@ export class ArchiveWriter {
     for (;;) {
       if (this.#entries.length === 0)
         this.#entries = this.#tail.read(this.#marks.lastIndex, SEGMENT_BYTES_MAX);
+      if (this.#entries.length === 0) return this.#passSnapshot(timeline, this.#tail.snapshotIndex);
+      this.#entries = this.#readable(this.#entries);
       const [first, last] = [this.#entries[0], this.#entries.at(-1)];
-      if (first === undefined || last === undefined)
-        return this.#passSnapshot(timeline, this.#tail.snapshotIndex);
-      await this.#writeSegment(timeline, first, last);
+      if (first !== undefined && last !== undefined)
+        await this.#writeSegment(timeline, first, last);
       this.#entries = [];
       // The process also serves backups, and must notice that its member has exited.
       await setImmediate();
     }
+  }
+
+  /** The entries after the last one whose key is forgotten, as when its segment was deleted since. */
+  #readable(entries: readonly Entry[]): readonly Entry[] {
+    if (!entries.some(isSealed)) return entries;
+    const key = readKeyFile(this.#options.disk, this.#options.walDirectory)?.key;
+    const opened = entries.map((entry) => unsealed(entry, key));
+    return opened.slice(opened.lastIndexOf(undefined) + 1).filter((entry) => entry !== undefined);
   }
 
   /** Ends the chain at a Raft snapshot. In an idle cluster, no later entry would reveal the gap. */
@@ -169,7 +179,7 @@ export class ArchiveWriter {
     if (last !== undefined) {
       const tail = new WalTail(disk, walDirectory, last.lastIndex);
       const [entry] = tail.read(last.lastIndex, 1);
-      if (entry?.index === last.lastIndex && fingerprintOf(entry) === last.fingerprint) {
+      if (entry?.index === last.lastIndex && storedFingerprint(entry) === last.fingerprint) {
         this.#last = last;
         // The uploaded files need a backup after the last segment that stays on the machine.
         const uploadable = own.filter(({ path }) => mayUpload(config, path));

@@ -17,4 +17,13 @@
 export { BackupJobs } from "./backup-jobs.ts";
 export { BackupStatus } from "./backup-status.ts";
 export type { BackupChunk, BackupSource } from "./backup-store.ts";
+export {
+  firstKey,
+  nextKey,
+  readKeyFile,
+  sealed,
+  unsealed,
+  type WalKey,
+  writeKeyFile,
+} from "./sealed-entries.ts";
 export { TimelineFile } from "./timeline-file.ts";

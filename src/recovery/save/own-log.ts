@@ -12,6 +12,7 @@ import {
   requestIdOf,
 } from "../../core/archive/index.ts";
 import { WalTail } from "../../core/wal/index.ts";
+import { storedFingerprint } from "./sealed-entries.ts";
 
 /** The first request is in the first read: each member publishes its name when it starts. */
 const READ_BYTES = 1024 * 1024;
@@ -77,7 +78,7 @@ export class OwnLog {
       const entries = tail.read(lastIndex, READ_BYTES);
       if (entries.length === 0) break;
       for (const entry of entries.filter(({ index }) => wanted.has(index)))
-        found.set(entry.index, { term: entry.term, fingerprint: fingerprintOf(entry) });
+        found.set(entry.index, { term: entry.term, fingerprint: storedFingerprint(entry) });
       await nextTurn(timers);
     }
     return found;

@@ -2,7 +2,7 @@
 //
 // What is restored from the files of `etcdx backup` equals what the cluster had.
 
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, existsSync, globSync, readdirSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -304,4 +304,32 @@ test.each([
   await expect.poll(() => recorded.log.split("made a backup").length, POLL).toBeGreaterThan(3);
   expect((await recorded.restore("latest")).status).toBe(1);
   expect(await recorded.restoredState(state.revision, `--timeline=${timeline}`)).toEqual(state);
+});
+
+test("with recipients, no file has a plain value, and a kill loses nothing", LONG, async () => {
+  const key = join(tempDir(), "key");
+  execFileSync("age-keygen", ["-o", key], { stdio: "ignore" });
+  const recipient = `--backup-recipients=${String(execFileSync("age-keygen", ["-y", key])).trim()}`;
+  const recorded = await RecordedCluster.create([ETCD]);
+  const plainFiles = () =>
+    spawnSync("grep", ["-rl", "correct-horse", recorded.dataDir]).stdout.toString();
+  await recorded.start(recipient);
+  await recorded.put("archived", "correct-horse");
+  await recorded.restorable();
+  await recorded.stop();
+
+  recorded.begin(recipient, "--archive-interval=1h");
+  await recorded.logged("recording the cluster's writes");
+  const revision = await recorded.put("unarchived", "correct-horse");
+  await expect.poll(() => recorded.metric("etcdx_backup_revision"), POLL).toBe(revision);
+  await recorded.stop("SIGKILL");
+  expect(plainFiles()).toBe("");
+
+  const state = await stateOf(recorded.cluster);
+  await recorded.cluster.ask(0, (client) => client.unary(KVService.compact, { revision }));
+  await recorded.start(recipient);
+  expect(recorded.log).not.toContain('"warn"');
+  expect(await recorded.restoredState("latest", `--identity=${key}`)).toMatchObject({
+    kvs: state.kvs,
+  });
 });
