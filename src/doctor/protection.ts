@@ -10,6 +10,7 @@ import { clusterOf, latestMeansOthers } from "../core/archive/index.ts";
 import type { Facts, ProtectionFacts } from "../core/diagnosis/index.ts";
 import { recorderPaths } from "../member/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
+import { isTruncated } from "../recovery/read/backups.ts";
 import { type Catalog, readCatalog } from "../recovery/read/catalog.ts";
 import { coverageOf } from "../recovery/read/recorded.ts";
 
@@ -50,7 +51,9 @@ export async function withProtection(location: string, collect: () => Promise<Fa
 
 /** Of the cluster's timelines that have a backup, the one with the newest file. */
 function ownTimeline(catalog: Catalog, { clusterId }: Facts): ProtectionFacts["timeline"] {
-  const coverage = coverageOf(catalog);
+  const truncated = new Set(catalog.backups.filter(isTruncated).map(({ path }) => path));
+  const bases = catalog.bases.filter(({ path }) => !truncated.has(path));
+  const coverage = coverageOf({ ...catalog, bases });
   for (const span of catalog.timelines.toSorted((a, b) => b.lastMs - a.lastMs)) {
     const { timeline: id, backupsMs, intervalMs, highestRevision } = span;
     const own = coverage.find(({ timeline }) => timeline === id);

@@ -12,7 +12,7 @@ import { badArguments } from "../../cli/failures/exit-code.ts";
 import { reserveBytes } from "../../core/archive/index.ts";
 import { diskSpace, isSameVolume } from "../../platform/disk-space.ts";
 import { checkWritable, nearestExisting } from "../../platform/writable.ts";
-import type { BackupConfig } from "../../recovery/files/index.ts";
+import { type BackupConfig, keptOnVolume } from "../../recovery/files/index.ts";
 import type { Source } from "../../recovery/record/index.ts";
 import { checkConfig } from "../../server/config/index.ts";
 import { serverFlags } from "./server-flags.ts";
@@ -68,10 +68,10 @@ export function versionWarning({ version, endpoint }: Source): string | undefine
 }
 
 /**
- * Returns a warning if not all backups fit. Throws if not even one does. It accesses the backup volume,
+ * Throws unless all backups that are to be kept fit. It accesses the backup volume,
  * which may hang, so a command that resumes does not call it.
  */
-export function checkSpace({ dbSize }: Source, { dataDir, config }: Settings): string | undefined {
+export function checkSpace({ dbSize }: Source, { dataDir, config }: Settings): void {
   checkWritable(config.directory, "--backup-dir");
   const [data, backups] = [nearestExisting(dataDir), nearestExisting(config.directory)];
   const spareBytes = (path: string): number => {
@@ -85,6 +85,11 @@ export function checkSpace({ dbSize }: Source, { dataDir, config }: Settings): s
     spareBytes(data) < 0 ? [data, -spareBytes(data)] : [backups, dbSize - spare];
   if (lacking > 0)
     throw new Error(`${path} lacks ${siBytes(lacking)} for the first backup: use a larger volume`);
-  if (spare >= config.keep * dbSize || !Number.isFinite(config.keep)) return undefined;
-  return `${backups} has space for ${Math.floor(spare / dbSize)} backups, not for ${config.keep}, so older ones are deleted sooner: raise --backup-interval, or use a larger volume`;
+  // A backup command may move the files away. If it does not, `/health` reports a volume that is too small.
+  if (config.command !== "" || spare >= keptOnVolume(config) * dbSize) return;
+  const count = Math.floor(spare / dbSize);
+  throw new Error(
+    `${backups} has space for ${count} backups, not for ${config.keep}: use a larger volume, or add ` +
+      `--backup-keep ${Math.ceil(count / 2)}, which leaves space for the archive. A longer --backup-interval lets them reach further back`,
+  );
 }

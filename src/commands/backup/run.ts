@@ -66,8 +66,9 @@ function failureOf(cause: unknown, { values }: Call): string {
 }
 
 function printPlan({ terminal }: Call, source: Source, settings: Settings): void {
-  const warnings = [checkSpace(source, settings), versionWarning(source)];
-  const lines = warnings.flatMap((text) => (text === undefined ? [] : `Warning: ${text}`));
+  checkSpace(source, settings);
+  const warning = versionWarning(source);
+  const lines = warning === undefined ? [] : [`Warning: ${warning}`];
   terminal.out(`${escaped([planText(source, settings), ...lines].join("\n"))}\n`);
 }
 

@@ -43,7 +43,7 @@ export const backupAttempts = eachEtcdx(NO_BACKUPS, (metrics) => {
     summary: "fails to save or upload backups",
     brief: (names) => `backups fail on ${names}`,
     evidence: isBackupFailing
-      ? "its last attempt has failed"
+      ? "its last attempt has failed, or its volume cannot hold --backup-keep backups"
       : `the bucket cannot restore the last ${spanText(bucketLagMs)}`,
     advice: "It fails to save or upload backups; its server log has the cause. On its machine:",
   };
@@ -68,7 +68,7 @@ export const gaps = eachEtcdx(NO_BACKUPS, (metrics) => {
       ...steps,
       summary: "has unprotected writes",
       evidence:
-        "its archive has a gap that no backup follows yet, so a restore from its files would lack the latest writes",
+        "its archive has a gap, or files were deleted, and no backup follows yet, so a restore from its files would lack the latest writes",
       advice:
         'Keep it running until it logs "made a backup", and keep its data directory. On its machine:',
     };

@@ -15,3 +15,11 @@ export interface BackupConfig {
   /** Public keys of age to which all files are encrypted; empty for no encryption. */
   readonly recipients: readonly string[];
 }
+
+/**
+ * The number of backups that the volume must hold. Without a limit, space is meant to decide, and a
+ * bucket keeps its own copies for as long as `--backup-keep` says.
+ */
+export function keptOnVolume({ keep, bucket }: BackupConfig): number {
+  return Number.isFinite(keep) && bucket === "" ? keep : 1;
+}

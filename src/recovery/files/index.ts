@@ -13,7 +13,7 @@ export {
   segmentNamesFrom,
   snapshotMarkerDirectory,
 } from "./archive-files.ts";
-export type { BackupConfig } from "./backup-config.ts";
+export { type BackupConfig, keptOnVolume } from "./backup-config.ts";
 export {
   backupName,
   backupNameWith,

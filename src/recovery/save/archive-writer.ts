@@ -40,7 +40,7 @@ import {
   type SegmentFile,
   snapshotMarkerDirectory,
 } from "../files/index.ts";
-import { mayUpload, pendingDirectory, spaceAdvice } from "./own-files.ts";
+import { mayUpload, movedDirectory, pendingDirectory, spaceAdvice } from "./own-files.ts";
 import type { Retention } from "./retention.ts";
 import { isSealed, readKeyFile, storedFingerprint, unsealed } from "./sealed-entries.ts";
 import type { PendingUpload } from "./uploads.ts";
@@ -72,7 +72,6 @@ export class ArchiveWriter {
   readonly #options: ArchiveWriterOptions;
   readonly #path: string;
   readonly #pendingPath: string;
-  /** Has an empty file for each member's last segment that the backup command has moved away. */
   readonly #movedPath: string;
   /** Unique, since a process that was waiting for a hung volume may outlive its member. */
   readonly #unfinishedPath: string;
@@ -88,7 +87,7 @@ export class ArchiveWriter {
     this.#options = options;
     this.#path = archiveDirectory(options.config.directory);
     this.#pendingPath = pendingDirectory(options.config.directory);
-    this.#movedPath = join(this.#path, ".moved");
+    this.#movedPath = movedDirectory(options.config.directory);
     const member = options.identity.memberId.toString(16);
     this.#unfinishedPath = join(this.#path, `${member}.${randomUUID()}.unfinished`);
   }

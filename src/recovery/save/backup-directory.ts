@@ -18,9 +18,11 @@ import {
   type Gap,
   gapsOf,
   latestMeansOthers,
+  ownBackups,
   type TimelineId,
   TimelineSpans,
   tipsOf,
+  withWindows,
 } from "../../core/archive/index.ts";
 import {
   type Identity,
@@ -44,8 +46,16 @@ import {
   uploadName,
   writeRecord,
 } from "../files/index.ts";
-import type { BackupSource, BackupStore, PendingBackup } from "./backup-store.ts";
-import { allSegments, backupsOf, mayUpload, segmentsOf, spaceAdvice } from "./own-files.ts";
+import type { BackupSource, BackupStore, Inspection, PendingBackup } from "./backup-store.ts";
+import {
+  allSegments,
+  backupsOf,
+  mayUpload,
+  movedDirectory,
+  pendingDirectory,
+  segmentsOf,
+  spaceAdvice,
+} from "./own-files.ts";
 import type { OwnLog } from "./own-log.ts";
 import type { Retention } from "./retention.ts";
 
@@ -135,11 +145,7 @@ export class BackupDirectory implements BackupStore {
 
   async gaps(): Promise<Gap[]> {
     const [{ disk }, timeline] = [this.#options, this.#options.timeline()];
-    const bases = backupsOf(disk, this.#path, timeline).map(({ record, unixMs }) => ({
-      index: 0,
-      ...record,
-      unixMs,
-    }));
+    const bases = backupsOf(disk, this.#path, timeline).map(baseOf);
     const markers = listArchive(disk, snapshotMarkerDirectory(this.#path));
     const segments = segmentsOf(disk, this.#path, timeline);
     // A later marker shows that the archive went on after its last segment.
@@ -148,6 +154,25 @@ export class BackupDirectory implements BackupStore {
       (each) => each.timeline === timeline && each.firstIndex > lastStart,
     );
     return gapsOf(bases, [...segments, ...later]).slice(-GAPS_MAX);
+  }
+
+  async inspect(): Promise<Inspection> {
+    const [{ disk, config, retention }, timeline] = [this.#options, this.#options.timeline()];
+    const backups = ownBackups(this.#list(), timeline);
+    // In this order, a segment that the backup command is moving away is seen in one of the places.
+    const pending = listArchive(disk, pendingDirectory(this.#path), timeline);
+    const segments = [...pending, ...segmentsOf(disk, this.#path, timeline)];
+    const movesSegments = disk.stat(movedDirectory(this.#path)) !== undefined;
+    const ends = withWindows(
+      backups.map(baseOf),
+      segments.sort((a, b) => a.firstIndex - b.firstIndex),
+    ).map(({ window }) => (movesSegments ? Number.MAX_SAFE_INTEGER : window.index));
+    return {
+      endIndex: ends.reduce((a, b) => Math.max(a, b), 0),
+      leavesBackups: config.command === "" || backups.some(({ record }) => !record.isUploadPending),
+      hasEvicted: retention.takeEvictions() > 0,
+      lacksSpace: retention.lacksSpaceBeside(backups),
+    };
   }
 
   /** Creates the directory if it is missing. */
@@ -294,4 +319,8 @@ export class BackupDirectory implements BackupStore {
     if (Buffer.compare(hash.finish(), expected) === 0) return;
     throw new Error(`${file.path} does not match its hash when it is read back: check the disk`);
   }
+}
+
+function baseOf({ record, unixMs }: RecordedBackup) {
+  return { index: 0, ...record, unixMs };
 }

@@ -69,6 +69,7 @@ function backupCalls({ config, identity, paths }: BackupJob, parent: CallChannel
     continues: store.continues.bind(store),
     isAmbiguous: store.isAmbiguous.bind(store),
     gaps: store.gaps.bind(store),
+    inspect: store.inspect.bind(store),
     firstRequestTag: log.firstRequestTag.bind(log),
     scan: store.scan.bind(store),
     makeSpace: store.makeSpace.bind(store),

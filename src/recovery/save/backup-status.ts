@@ -12,6 +12,10 @@ export class BackupStatus {
   backupIndex = 0;
   isSaveFailing = false;
   isUploadFailing = false;
+  /** Whether files that the latest state needs have been deleted or cut short. */
+  lacksFiles = false;
+  /** Whether backups were deleted for space, and `--backup-keep` still does not fit. */
+  keepsTooFew = false;
   /** Operations on the backup directory that are past their deadline. */
   stalledOperations = 0;
   /** Failed attempts to save, upload or delete a backup. */
@@ -48,15 +52,19 @@ export class BackupStatus {
     return this.backupIndex < this.snapshot.index;
   }
 
-  /** Whether the directory cannot restore the latest writes, because no backup follows a gap yet. */
+  /** Whether the directory cannot restore the latest writes, because no backup follows a gap or a loss of files yet. */
   get isUnprotected(): boolean {
     const { backupIndex, archive } = this;
-    return this.lacksSnapshot || (backupIndex > 0 && backupIndex + 1 < archive.chainStart);
+    return (
+      this.lacksSnapshot ||
+      this.lacksFiles ||
+      (backupIndex > 0 && backupIndex + 1 < archive.chainStart)
+    );
   }
 
   get isFailing(): boolean {
     const isUploadFailing = this.isUploadFailing || this.bucket.backups.isUploadFailing;
-    return this.isSaveFailing || isUploadFailing || this.stalledOperations > 0;
+    return this.isSaveFailing || isUploadFailing || this.keepsTooFew || this.stalledOperations > 0;
   }
 
   get allFailures(): number {

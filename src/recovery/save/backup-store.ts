@@ -20,6 +20,18 @@ export interface PendingBackup extends RecordedBackup {
   readonly uploadName: string;
 }
 
+/** What the names and sizes of the timeline's files show. */
+export interface Inspection {
+  /** The last entry that they can restore; 0 without a backup. */
+  readonly endIndex: number;
+  /** Whether backups are known to stay, which `--backup-command` may move away. */
+  readonly leavesBackups: boolean;
+  /** Whether a backup was deleted for space since the last inspection. */
+  readonly hasEvicted: boolean;
+  /** Whether the backups that are missing from `--backup-keep` would not fit. */
+  readonly lacksSpace: boolean;
+}
+
 /**
  * Where backups are kept, which other members may share. Each operation is a whole step with plain
  * data as its result, so that it can run in another process or against a remote service.
@@ -41,6 +53,7 @@ export interface BackupStore {
   isAmbiguous(nowMs: number): Promise<boolean>;
   /** The latest gaps of the member's timeline, oldest first. */
   gaps(): Promise<Gap[]>;
+  inspect(): Promise<Inspection>;
   /** The newest backup that awaits its upload, except those that the given members have written. */
   pendingUpload(otherMemberIds: readonly bigint[]): Promise<PendingBackup | undefined>;
   markUploaded(backup: RecordedBackup): Promise<void>;

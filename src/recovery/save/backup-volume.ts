@@ -99,6 +99,10 @@ export class BackupVolume implements BackupStore {
     return this.#call("gaps");
   }
 
+  inspect() {
+    return this.#call("inspect");
+  }
+
   firstRequestTag(appliedIndex: number) {
     return this.#call("firstRequestTag", appliedIndex);
   }

@@ -378,3 +378,30 @@ test("each Raft snapshot gets a backup at once, and these do not displace the sc
     expect(site.files).toEqual([scheduled, backupName(site.clock.unixMs())]);
   }
 });
+
+test.each([
+  ["deleted", (path: string) => rmSync(path)],
+  ["cut short", (path: string) => writeFileSync(path, SNAPSHOT.subarray(0, 100))],
+])("a backup that is %s is reported, and replaced within the interval", async (_, damage) => {
+  const site = new Site();
+  const member = site.member();
+  await member.pass(1, 1000);
+  damage(join(site.path, site.files[0] ?? ""));
+  await member.pass(1, HOUR_MS / 10);
+  expect(member.status.isUnprotected).toBe(true);
+  await member.pass(1, 1000);
+  expect(member.status.isUnprotected).toBe(false);
+  expect(backupsOf(site.disk, site.path, "1")).toHaveLength(1);
+});
+
+test("a volume that holds fewer backups than it should is failing until they fit", async () => {
+  const site = new Site();
+  const member = site.member();
+  await member.pass(2);
+  site.capacity = 1;
+  await member.pass(1, 1000);
+  expect([site.files.length, member.status.isFailing]).toEqual([1, true]);
+  site.capacity = 3;
+  await member.pass(1, 1000);
+  expect([site.files.length, member.status.isFailing]).toEqual([1, false]);
+});

@@ -29,6 +29,8 @@ const CHECK_MS_MAX = 10_000;
 const NEW_CHAIN_PAUSE_SHARE = 0.1;
 /** For this long, a gap is checked again: in a shared directory, another member may still fill it. */
 const NEW_GAP_MS = 120_000;
+/** The time between two inspections of the files. Without an archive each starts a process, so they are rarer. */
+const INSPECT_MS = 30_000;
 
 export interface BackupsOptions {
   readonly intervalMs: number;
@@ -78,6 +80,8 @@ export class Backups {
   #ambiguityAtMs = 0;
   /** The backup and the chain for which the gaps were last listed. */
   #gapsListedFor = "";
+  #inspectAtMs = 0;
+  #leavesBackups = false;
 
   constructor(options: BackupsOptions) {
     this.#options = options;
@@ -143,11 +147,31 @@ export class Backups {
     if (status.isSaveFailing ? mayRetry : this.#isDue(peers)) await this.#save(peers.length === 0);
     // The store and the WAL also grow between backups.
     else if (mayRetry && this.#options.usesReserve()) await this.#makeSpace();
+    if (mayRetry && clock.monotonicMs() >= this.#inspectAtMs) await this.#inspect();
     if (status.archive.chainStart > 0) await this.#listGaps();
     if (this.#ambiguityAtMs === status.latestMs) return;
     this.#ambiguityAtMs = status.latestMs;
     // A directory that cannot be listed is reported by the next attempt to save a backup.
     status.isAmbiguous.directory = await directory.isAmbiguous(clock.unixMs()).catch(() => false);
+  }
+
+  /** Notices files that someone has deleted, and a volume that holds fewer backups than it should. */
+  async #inspect(): Promise<void> {
+    const { directory, status, clock, intervalMs, logger } = this.#options;
+    const { backupIndex, archive } = status;
+    if (backupIndex === 0) return;
+    const leastMs = archive.chainStart > 0 ? 0 : intervalMs / CHECKS_PER_INTERVAL;
+    this.#inspectAtMs = clock.monotonicMs() + Math.max(Math.min(INSPECT_MS, intervalMs), leastMs);
+    const { endIndex, leavesBackups, hasEvicted, lacksSpace } = await directory.inspect();
+    status.keepsTooFew = lacksSpace && (hasEvicted || status.keepsTooFew);
+    this.#leavesBackups ||= leavesBackups;
+    // A gap has its own report, and gets a backup in any case.
+    if (status.isUnprotected && !status.lacksFiles) return;
+    const lacksFiles = this.#leavesBackups && endIndex < Math.max(backupIndex, archive.chainEnd);
+    const text = "backups or segments have been deleted or cut short; a new backup follows";
+    if (lacksFiles && !status.lacksFiles)
+      logger.log("error", CALLER, text, { path: directory.pathOf("") });
+    status.lacksFiles = lacksFiles;
   }
 
   async #listGaps(): Promise<void> {
@@ -164,6 +188,7 @@ export class Backups {
     const { directory, timeline } = this.#options;
     if (!(await timeline.checkDirectory())) return false;
     await directory.makeSpace(0);
+    this.#inspectAtMs = 0;
     return true;
   }
 
@@ -197,6 +222,7 @@ export class Backups {
     const isNeeded =
       status.backupIndex + 1 < chainStart ||
       awaitsBackup ||
+      status.lacksFiles ||
       this.#term < (termMin?.() ?? 0) ||
       this.#isOvertaken ||
       this.#lacksEncrypted;
@@ -250,6 +276,7 @@ export class Backups {
     this.#term = source.snapshot.metadata.term;
     this.#isOvertaken = false;
     this.#lacksEncrypted = false;
+    status.lacksFiles = false;
     this.#dueSinceMs = undefined;
     this.#pauseMs = 0;
     for (const uploads of this.#options.uploads) uploads.added();

@@ -59,6 +59,11 @@ export function pendingDirectory(directory: string): string {
   return join(archiveDirectory(directory), ".pending");
 }
 
+/** Has an empty file for each member's last segment that the backup command has moved away. */
+export function movedDirectory(directory: string): string {
+  return join(archiveDirectory(directory), ".moved");
+}
+
 /** With recipients, unencrypted files from before that setting stay on the machine. */
 export function mayUpload({ recipients }: Pick<BackupConfig, "recipients">, name: string): boolean {
   return recipients.length === 0 || isEncrypted(name);

@@ -12,7 +12,7 @@ import {
   type TimelineId,
 } from "../../core/archive/index.ts";
 import type { BackupConfig } from "../files/index.ts";
-import { archiveDirectory, recordPath, type SegmentFile } from "../files/index.ts";
+import { archiveDirectory, keptOnVolume, recordPath, type SegmentFile } from "../files/index.ts";
 import { backupsOf, mayUpload, pendingDirectory, segmentsOf } from "./own-files.ts";
 
 const CALLER = "save/retention.ts";
@@ -31,6 +31,7 @@ export interface RetentionOptions {
 /** Owns the space of the backup directory: nothing else deletes backups or segments. Blocks on the disk. */
 export class Retention {
   readonly #options: RetentionOptions;
+  #evictions = 0;
 
   constructor(options: RetentionOptions) {
     this.#options = options;
@@ -74,14 +75,30 @@ export class Retention {
     for (const backup of evictionOrder(kept)) {
       if (spare >= goal) break;
       await this.#removeBackup(backup);
+      this.#evictions++;
       kept = kept.filter((each) => each !== backup);
       spare += backup.record.bytes + this.#evictSegments(kept);
       logger.log("warn", CALLER, "deleted a backup early to keep disk space free", {
         path: join(config.directory, backup.name),
         "was-uploaded": !backup.record.isUploadPending,
+        "next-step": "free space on the volume, or lower --backup-keep",
       });
     }
     return fits;
+  }
+
+  /** The number of backups that were deleted for space since the last call. */
+  takeEvictions(): number {
+    const count = this.#evictions;
+    this.#evictions = 0;
+    return count;
+  }
+
+  /** Whether `--backup-keep` asks for more than these backups, and the others would not fit. */
+  lacksSpaceBeside(backups: readonly RecordedBackup[]): boolean {
+    const { config, spareBytes, storeBytes } = this.#options;
+    const missing = keptOnVolume(config) - backups.length;
+    return missing > 0 && spareBytes() < missing * (backups.at(-1)?.record.bytes ?? storeBytes());
   }
 
   /**

@@ -2,6 +2,7 @@
 //
 // Whatever happens to `etcdx backup`, the cluster does not wait for it, and what it misses is reported.
 
+import { globSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
@@ -241,3 +242,30 @@ test.runIf(mounts)(
     await expectGap(recorded, 1990);
   },
 );
+
+test("a deleted segment gets a new backup, and doctor rejects a truncated one", LONG, async () => {
+  const recorded = await RecordedCluster.create([ETCD]);
+  await recorded.start();
+  await recorded.put("a", "1");
+  await recorded.restorable();
+  for (const path of globSync(join(recorded.backups, "archive/*.seg"))) rmSync(path);
+  await recorded.logged("have been deleted or cut short");
+  const backups = () => globSync(join(recorded.backups, "*.db"));
+  await expect.poll(backups, POLL).toHaveLength(2);
+  await expect.poll(() => recorded.health(), POLL).toMatchObject({ status: 200 });
+  await recorded.stop();
+  expect(await recorded.restoredState("latest")).toEqual(await stateOf(recorded.cluster));
+  for (const path of backups()) truncateSync(path, 100);
+  expect(await recorded.findings()).toEqual(["critical: the backups do not protect this cluster"]);
+});
+
+test.runIf(mounts)("a first start names a --backup-keep that fits its volume", LONG, async () => {
+  const disk = await volume(64e6);
+  const recorded = await RecordedCluster.create([ETCD]);
+  const words = (keep: string) =>
+    recorded.words(`--backup-dir=${join(disk.path, "b")}`, `--backup-keep=${keep}`, "--dry-run");
+  const { status, stderr } = await runEtcdx(words("100000"));
+  expect([status, stderr]).toEqual([1, expect.stringContaining("not for 100000")]);
+  const [, keep = ""] = /--backup-keep (\d+)/.exec(stderr) ?? [];
+  expect((await runEtcdx(words(keep))).status).toBe(0);
+});
