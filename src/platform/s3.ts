@@ -70,6 +70,11 @@ async function createClient({ silenceMs, ...retries }: Limits): Promise<S3Client
   // The SDK's own configuration says what the variables and the profile have set.
   const { config } = new S3Client(UNCACHED);
   const endpoint = await config.serviceConfiguredEndpoint?.();
+  if (endpoint !== undefined && !(/^https?:\/\//i.test(endpoint) && URL.canParse(endpoint))) {
+    const variable = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].find((name) => process.env[name]);
+    const source = variable ?? "endpoint_url in the profile";
+    throw new Error(`${source} must be a URL that begins with https:// or http://`);
+  }
   const isCompatible = endpoint !== undefined && !/\.amazonaws\.com\b/.test(endpoint);
   return new S3Client({
     region: await config.region().catch(() => process.env["AWS_DEFAULT_REGION"] || "us-east-1"),

@@ -19,6 +19,7 @@ import {
 import { authorities, proxyVariables } from "../../../src/platform/s3-agents.ts";
 import { s3Environment } from "../../support/harness/s3-server.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
+import { runOther } from "../golden/run-ctl.ts";
 
 const PREFIX = "s3://bucket/etcd";
 
@@ -131,4 +132,17 @@ test("an invalid proxy is ignored", () => {
 test.each(["SSL_CERT_FILE", "AWS_CA_BUNDLE"])("a missing file in %s is skipped", (name) => {
   vi.stubEnv(name, join(tempDir(), "missing.pem"));
   expect(authorities().length).toBeGreaterThan(0);
+});
+
+test("an endpoint without a scheme names its variable", async () => {
+  const words = [
+    join(import.meta.dirname, "../../../bin/etcdx"),
+    "util",
+    "snapshot",
+    "list",
+    PREFIX,
+  ];
+  const environment = { ...s3Environment(1), AWS_ENDPOINT_URL_S3: "127.0.0.1:1" };
+  const { code, stderr } = await runOther([process.execPath], words, { environment });
+  expect([code, stderr]).toEqual([1, expect.stringContaining("AWS_ENDPOINT_URL_S3 must be a URL")]);
 });
