@@ -12,6 +12,9 @@ export interface PatternOptions {
   readonly extent: "any" | "word" | "line";
 }
 
+/** Of a pattern in an error. */
+const SHOWN_LENGTH_MAX = 200;
+
 /** JavaScript would read these parts of grep's syntax as something else, without an error. */
 const POSIX: Readonly<Record<string, string>> = {
   "[:alnum:]": "A-Za-z0-9",
@@ -35,7 +38,7 @@ const POSIX: Readonly<Record<string, string>> = {
  * @throws {CommandFailure} for an invalid pattern
  */
 export function compilePatterns(patterns: readonly string[], options: PatternOptions): RegExp {
-  const flags = options.ignoresCase ? "gis" : "gs";
+  const flags = options.ignoresCase ? "gisu" : "gsu";
   let groups = 0;
   const sources = patterns
     .flatMap((pattern) => pattern.split("\n"))
@@ -43,39 +46,64 @@ export function compilePatterns(patterns: readonly string[], options: PatternOpt
       if (options.isFixed) return pattern.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
       const { source } = compile(translated(pattern, 0), flags);
       const joined = translated(pattern, groups);
-      groups += (compile(`${source}|`, "").exec("")?.length ?? 1) - 1;
+      groups += (compile(`${source}|`, "u").exec("")?.length ?? 1) - 1;
       return joined;
     });
   const any = compile(`(?:${sources.join("|")})`, flags);
-  const letter = any.unicode ? String.raw`[\p{L}\p{N}_]` : "\\w";
+  const letter = String.raw`[\p{L}\p{N}_]`;
   const [word, line] = [`(?<!${letter})${any.source}(?!${letter})`, `^${any.source}$`];
-  return new RegExp({ any: any.source, word, line }[options.extent], any.flags);
+  return compile({ any: any.source, word, line }[options.extent], any.flags);
 }
 
-/** @param groupsBefore those of earlier patterns, by which back-references move */
+/** An escape, a list in brackets, a count, or a brace or bracket on its own. */
+const PART =
+  /\\[pPu]\{[^{}]*\}|\\.|\[\^?\]?(?:\[:[a-z]+:\]|\\.|[^\]\\])*\]|\{(?:\d+,?\d*|,\d+)\}|[{}\]]/gsu;
+
+/**
+ * A pattern in JavaScript's syntax for Unicode, which rejects some of what grep accepts.
+ * @param groupsBefore those of earlier patterns, by which back-references move
+ */
 function translated(pattern: string, groupsBefore: number): string {
-  return pattern.replace(/\\.|\[\^?\]?(?:\[:[a-z]+:\]|\\.|[^\]])*\]|\{,(?=\d+\})/g, (part) => {
-    if (part === "{,") return "{0,";
+  return pattern.replace(PART, (part) => {
+    if (part.length === 1) return `\\${part}`;
+    if (part.startsWith("{")) return part.replace("{,", "{0,");
     if (/^\\[1-9]$/.test(part)) return `(?:\\${Number(part[1]) + groupsBefore})`;
-    if (!part.startsWith("[")) return POSIX[part] ?? part;
-    // In grep, a bracket right after the opening one is a member of the list.
-    const list = part.replace(/^(\[\^?)\](?=.)/s, "$1\\]");
-    return list.replace(/(?!^)\[:[a-z]+:\]/g, (name) => POSIX[name] ?? name);
+    return part.startsWith("[") ? translatedList(part) : (POSIX[part] ?? translatedEscape(part));
   });
+}
+
+/** In grep, any character but a letter or a digit stands for itself after a backslash. */
+function translatedEscape(escaped: string): string {
+  return /^\\[A-Za-z\d]/.test(escaped) ? escaped : `\\u{${escaped.codePointAt(1)?.toString(16)}}`;
+}
+
+function translatedList(list: string): string {
+  const members = list
+    // In grep, a bracket right after the opening one is a member of the list.
+    .replace(/^(\[\^?)\](?=.)/s, "$1\\]")
+    .replace(/\\.|(?!^)\[:[a-z]+:\]/gsu, (part) => {
+      const known = part.startsWith("\\") ? translatedEscape(part) : POSIX[part];
+      if (known === undefined) throw badArguments(`invalid pattern: there is no class ${part}`);
+      return known;
+    });
+  // Beside a class, as in `[\w-.]`, a hyphen makes no range.
+  return members.replace(/(?<=\\[dsw])-|-(?=\\[dsw])/gi, "\\-");
 }
 
 function compile(source: string, flags: string): RegExp {
   try {
-    return new RegExp(source, `${flags}u`);
-  } catch {
-    // The syntax for Unicode rejects escapes that grep accepts, such as `\-`, and a lone `{`.
-  }
-  try {
-    return new RegExp(source, flags);
+    const expression = new RegExp(source, flags);
+    // Only its first use shows that an expression is too large.
+    "".search(expression);
+    return expression;
   } catch (error) {
     const reason = errorText(error).replace(/^.*: /s, "").toLowerCase();
-    const text = `invalid pattern ${escapeForTerminal(source)}: ${reason}`;
-    throw badArguments(`${text}; -F searches for the text as it is`);
+    const shown =
+      source.length > SHOWN_LENGTH_MAX ? `${source.slice(0, SHOWN_LENGTH_MAX)}…` : source;
+    const advice = /too large|overflow/.test(reason)
+      ? "shorten it"
+      : "-F searches for the text as it is";
+    throw badArguments(`invalid pattern ${escapeForTerminal(shown)}: ${reason}; ${advice}`);
   }
 }
 
