@@ -49,6 +49,25 @@ test("fields and kinds that are newer than the tables stand under their numbers"
   });
 });
 
+test("an unknown kind has its metadata, its nested messages and every item of its lists", () => {
+  const field = (number: number, text: string) =>
+    String.fromCharCode(number * 8 + 2, text.length) + text;
+  const type = field(1, field(1, "route.openshift.io/v1") + field(2, "Route"));
+  const spec =
+    field(1, "shop.example.com") + field(3, `${field(1, "Service")}\x18\x64`) + field(4, "a\nb");
+  const rest = field(5, "one") + field(5, "two") + field(5, "three") + field(6, "\xff\xfe");
+  expect(
+    decoded(`k8s\0${type}${field(2, field(1, field(1, "web")) + field(2, spec) + rest)}`),
+  ).toEqual({
+    apiVersion: "route.openshift.io/v1",
+    kind: "Route",
+    metadata: { name: "web" },
+    2: { 1: "shop.example.com", 3: { 1: "Service", 3: 100 }, 4: "a\nb" },
+    5: ["one", "two", "three"],
+    6: { undecodedBase64: "//4=" },
+  });
+});
+
 test("anything else, and what is corrupted, stays as it is", () => {
   for (const text of ["plain", "", "{no json", "k8s\0\x0a\xff", "k8s\0\x12\x7f"]) {
     const value = Buffer.from(text, "latin1");

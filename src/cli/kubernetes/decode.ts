@@ -4,6 +4,7 @@
 // value has the prefix `k8s\0` and a message with the type and the encoded object; custom resources
 // are already JSON. Unknown fields are shown under their numbers.
 
+import { decodeBytes } from "../../base/byte-text.ts";
 import { exactJson, parseExactJson } from "../../base/exact-json.ts";
 import { WireError, WireReader } from "../../base/wire-reader.ts";
 import { type FieldRow, fieldTables } from "./field-tables.ts";
@@ -12,6 +13,12 @@ const PROTOBUF = Buffer.from("k8s\0");
 const ENCRYPTED = Buffer.from("k8s:enc:");
 /** Provider, version and key name precede encrypted data. */
 const ENCRYPTION_WORDS = 3;
+
+const CBOR = Buffer.of(0xd9, 0xd9, 0xf7);
+/** The name under which bytes of an unknown field are shown. */
+export const UNDECODED = "undecodedBase64";
+/** Each level of unknown messages reads the bytes of all deeper ones. */
+const UNKNOWN_DEPTH_MAX = 32;
 
 const VARINT = 0;
 const FIXED64 = 1;
@@ -30,16 +37,9 @@ const noMembers = (): Members => Object.create(null) as Members;
 export function decodeKubernetes(value: Uint8Array, isBrief = false): Members | undefined {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
   if (startsWith(bytes, ENCRYPTED)) return { encryptedByKubeApiserver: encryption(bytes) };
-  try {
-    if (startsWith(bytes, PROTOBUF)) return stored(new WireReader(bytes, PROTOBUF.length), isBrief);
-    if (bytes[0] !== 0x7b) return undefined;
-    return parseExactJson(bytes.toString()) as Members;
-  } catch (error) {
-    // A time beyond all calendars is a range error.
-    const isMalformed = [WireError, SyntaxError, RangeError].some((kind) => error instanceof kind);
-    if (isMalformed) return undefined;
-    throw error;
-  }
+  if (startsWith(bytes, PROTOBUF))
+    return attempt(() => stored(new WireReader(bytes, PROTOBUF.length), isBrief));
+  return bytes[0] === 0x7b ? attempt(() => parseExactJson(bytes.toString()) as Members) : undefined;
 }
 
 function startsWith(bytes: Buffer, start: Buffer): boolean {
@@ -62,7 +62,8 @@ function stored(reader: WireReader, isBrief: boolean): Members {
     else reader.skip(tag);
   }
   const { groups, messages } = fieldTables();
-  const all = messages[`${groups[String(type["apiVersion"])]}.${type["kind"]}`] ?? [];
+  const known = messages[`${groups[String(type["apiVersion"])]}.${type["kind"]}`];
+  const all = known ?? (raw && hasMetadata(raw) ? METADATA_ONLY : []);
   const rows = isBrief ? retyped(all, OBJECT_META, BRIEF_META) : all;
   return { kind: type["kind"], apiVersion: type["apiVersion"], ...(raw && message(raw, rows)) };
 }
@@ -74,6 +75,25 @@ const BRIEF_META = "brief metadata";
 const SKIPPED = "skipped";
 let briefMeta: readonly FieldRow[] | undefined;
 
+/** By convention, also in the kinds of OpenShift and of other API servers. */
+const METADATA_ONLY: readonly FieldRow[] = [[1, "metadata", OBJECT_META, "one", 0]];
+
+function hasMetadata({ buffer, position, end }: WireReader): boolean {
+  return attempt(() => message(new WireReader(buffer, position, end), METADATA_ONLY)) !== undefined;
+}
+
+/** Undefined if the bytes are malformed. */
+function attempt<T>(decode: () => T): T | undefined {
+  try {
+    return decode();
+  } catch (error) {
+    // A time beyond all calendars is a range error.
+    if ([WireError, SyntaxError, RangeError].some((kind) => error instanceof kind))
+      return undefined;
+    throw error;
+  }
+}
+
 function retyped(rows: readonly FieldRow[], from: string, to: string): FieldRow[] {
   return rows.map((row) => (row[2] === from ? [row[0], row[1], to, row[3], row[4]] : row));
 }
@@ -83,17 +103,24 @@ const TYPE_META: readonly FieldRow[] = [
   [2, "kind", "string", "one", 0],
 ];
 
-function message(reader: WireReader, rows: readonly FieldRow[]): Members {
+function message(reader: WireReader, rows: readonly FieldRow[], depth = 0): Members {
   // Field names come from our own tables and cannot be `__proto__`, so a plain object is safe, and
   // faster.
   const members: Members = {};
   while (reader.position < reader.end) {
     const tag = reader.tag();
     const row = rows.find(([number]) => number === tag >>> 3);
-    if (row === undefined) members[String(tag >>> 3)] = unknownField(reader, tag);
+    if (row === undefined) addUnknown(members, String(tag >>> 3), unknownField(reader, tag, depth));
     else take(members, row, reader);
   }
   return members;
+}
+
+/** Only a repetition shows that an unknown field is a list. */
+function addUnknown(members: Members, name: string, value: unknown): void {
+  const earlier = members[name];
+  if (Array.isArray(earlier)) earlier.push(value);
+  else members[name] = earlier === undefined ? value : [earlier, value];
 }
 
 function take(members: Members, row: FieldRow, reader: WireReader): void {
@@ -208,8 +235,8 @@ function fixed(reader: WireReader, size: number): DataView {
   return new DataView(buffer.buffer, buffer.byteOffset + position, size);
 }
 
-/** A field that is missing in the tables: a number, a text, or bytes in base64. */
-function unknownField(reader: WireReader, tag: number): unknown {
+/** A field that is missing in the tables: a number, a text, a message, or other bytes. */
+function unknownField(reader: WireReader, tag: number, depth: number): unknown {
   switch (tag & 7) {
     case VARINT:
       return exactNumber(reader.int64());
@@ -217,14 +244,28 @@ function unknownField(reader: WireReader, tag: number): unknown {
       return exactNumber(fixed(reader, 8).getBigInt64(0, true));
     case FIXED32:
       return fixed(reader, 4).getInt32(0, true);
-    case BYTES: {
-      const bytes = Buffer.from(reader.bytes());
-      const text = bytes.toString();
-      return /^[\x20-\x7e]*$/.test(text) ? text : bytes.toString("base64");
-    }
+    case BYTES:
+      return unknownBytes(reader.bytes(), depth);
     default:
       throw new WireError("invalid wire type");
   }
+}
+
+function unknownBytes(bytes: Uint8Array, depth: number): unknown {
+  const text = decodeBytes(bytes);
+  const isText = text.isWellFormed() && !/[^\P{Cc}\t\n\r]/u.test(text);
+  // Most messages begin with the tag of field 1, which is a newline.
+  if (isText && !text.startsWith("\n")) return text;
+  const fields =
+    depth < UNKNOWN_DEPTH_MAX
+      ? attempt(() => message(new WireReader(bytes), [], depth + 1))
+      : undefined;
+  return fields ?? (isText ? text : { [UNDECODED]: Buffer.from(bytes).toString("base64") });
+}
+
+/** Whether a value is CBOR, in which kube-apiserver can store custom resources. It is not decoded. */
+export function isCbor(value: Uint8Array): boolean {
+  return CBOR.equals(value.subarray(0, CBOR.length));
 }
 
 /** Whether only Kubernetes writes such a value: an encoded or an encrypted object. */
