@@ -25,6 +25,16 @@ type Members = Record<string, unknown>;
 /** Under the default prefixes of kube-apiserver and of OpenShift. */
 const SECRET_KEY = /^\/(?:registry|kubernetes\.io)\/secrets\//;
 
+/** The fields of a Secret and of its metadata that cannot have its data. */
+const OPEN_FIELDS = new Set(["kind", "apiVersion", "metadata", "type", "immutable"]);
+const OPEN_METADATA = new Set([
+  ...["name", "generateName", "namespace", "selfLink", "uid", "resourceVersion", "generation"],
+  ...["creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds"],
+  ...["labels", "ownerReferences", "finalizers", MANAGED_FIELDS],
+]);
+/** The maps whose names are shown. `kubectl apply` and other tools keep a copy of the data in an annotation. */
+const NAMED_MAPS = new Set(["data", "stringData", "annotations"]);
+
 const isMembers = (value: unknown): value is Members => typeof value === "object" && value !== null;
 
 /** The object in a value: protobuf, encrypted, or the JSON of a custom resource. */
@@ -62,29 +72,30 @@ export function kubernetesLines(
   if (isSecretObject(object)) {
     if (view.showsSecrets) decodeData(object);
     else {
-      hide(object, "data", mask);
-      hide(object, "stringData", mask);
-      // `kubectl apply` and other tools keep a copy of the data in an annotation.
-      hide(metadata, "annotations", mask);
+      hide(object, OPEN_FIELDS, mask);
+      hide(metadata, OPEN_METADATA, mask);
     }
   }
   try {
     return objectLines(object);
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    return ["(nested too deeply)"];
+    // It is nested too deeply for the stack, and is shown as it is stored.
+    return isSecret(key, object) && !view.showsSecrets ? [mask("", value)] : undefined;
   }
 }
 
-/** Hides the values of a map, but not its names. */
-function hide(parent: Members, field: string, mask: Mask): void {
-  const map = parent[field];
-  if (map === undefined) return;
-  const hidden = (name: string, content: unknown) =>
-    new Omission(mask(`${field}.${name}`, content));
-  parent[field] = isMembers(map)
-    ? Object.fromEntries(Object.entries(map).map(([name, to]) => [name, hidden(name, to)]))
-    : hidden("", map);
+/** Hides the values of all fields but the open ones. */
+function hide(parent: Members, open: ReadonlySet<string>, mask: Mask): void {
+  for (const [field, value] of Object.entries(parent)) {
+    if (open.has(field)) continue;
+    const hidden = (name: string, content: unknown) =>
+      new Omission(mask(`${field}.${name}`, content));
+    parent[field] =
+      NAMED_MAPS.has(field) && isMembers(value)
+        ? Object.fromEntries(Object.entries(value).map(([name, to]) => [name, hidden(name, to)]))
+        : hidden("", value);
+  }
 }
 
 /** Moves the data that is text from base64 to `stringData`, as one would write it in a manifest. */
@@ -92,7 +103,9 @@ function decodeData(secret: Members): void {
   const { data, stringData } = secret;
   if (!isMembers(data) || stringData !== undefined) return;
   const texts = Object.entries(data)
-    .map(([name, to]) => [name, decodeBytes(Buffer.from(String(to), "base64"))] as const)
+    .flatMap(([name, to]) =>
+      typeof to === "string" ? [[name, decodeBytes(Buffer.from(to, "base64"))] as const] : [],
+    )
     .filter(([, text]) => isReadable(text));
   for (const [name] of texts) delete data[name];
   if (texts.length > 0) secret["stringData"] = Object.fromEntries(texts);

@@ -9,11 +9,22 @@ export class Omission {
   }
 }
 
-/** Text that is not mistaken for a number, a boolean, or the structure of YAML. */
-const PLAIN = /^(?![-+.]?\d[\d._eE+-]*$|(?:true|false|null|~)$)(?:[\w/.(\P{ASCII}]|-\S)/u;
+/** Deeper lines are not indented further: their text would grow with the square of the depth. */
+const INDENT_MAX = 128;
+
+// The rules by which kubectl quotes, so that a search finds a line that was copied from it.
+
 /** Most names and values, for which one quick test is enough. */
-const WORD = /^(?!true$|false$|null$)[A-Za-z][\w./-]*$/;
-const NEEDS_QUOTES = /: | #|[: ]$|\p{Cc}/u;
+const WORD = /^[A-Za-z][\w./-]{5,}$/;
+/** What YAML 1.1 would read as another type gets double quotes. */
+const KEYWORD =
+  /^(?:|~|[yYnN]|[Yy]es|YES|No|no|NO|[Oo]n|ON|[Oo]ff|OFF|[Tt]rue|TRUE|[Ff]alse|FALSE|[Nn]ull|NULL|[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/;
+const NUMBER =
+  /^[-+]?(?:(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?|0x[\da-f]+|0o[0-7]+|0b[01]+|\d+(?::[0-5]?\d)+(?:\.\d*)?)$/i;
+const TIME =
+  /^\d{4}-\d\d?-\d\d?(?:[Tt]\d\d?:\d\d?:\d\d?(?:\.\d+)?(?:Z|[-+]\d\d:\d\d)| \d\d?:\d\d?:\d\d?(?:\.\d+)?)?$/;
+/** What it would read as structure gets single quotes. */
+const STRUCTURE = /^(?:[ #,[\]{}&*!|>'"%@`]|[-?](?: |$)|---|\.\.\.)|: | #|[: ]$/;
 
 /**
  * Data in the layout of `kubectl get -o yaml`, to read and search but not to parse. The `yaml` package
@@ -33,7 +44,7 @@ function addMembers(lines: string[], object: object, first: string, indent: stri
     const value = (object as Record<string, unknown>)[name];
     if (value === undefined) continue;
     const head = isList ? `${start}-` : `${start}${scalar(name)}:`;
-    const inner = `${indent}  `;
+    const inner = indent.length < INDENT_MAX ? `${indent}  ` : indent;
     start = indent;
     if (typeof value === "string" && value.includes("\n")) {
       lines.push(`${head} ${value.endsWith("\n") ? "|" : "|-"}`);
@@ -56,9 +67,14 @@ function hasMembers(value: unknown): value is object {
 
 function scalar(value: unknown): string {
   if (typeof value === "string") {
-    if (WORD.test(value) || (PLAIN.test(value) && !NEEDS_QUOTES.test(value))) return value;
-    // Single quotes leave JSON in an annotation as it was written.
-    return value.includes('"') && !/['\p{Cc}]/u.test(value) ? `'${value}'` : JSON.stringify(value);
+    if (WORD.test(value)) return value;
+    const isNumber =
+      /^[-+.\d]/.test(value) &&
+      NUMBER.test(value.replaceAll("_", "")) &&
+      Number(value) !== Infinity;
+    if (isNumber || KEYWORD.test(value) || TIME.test(value) || /\p{Cc}/u.test(value))
+      return JSON.stringify(value);
+    return STRUCTURE.test(value) ? `'${value.replaceAll("'", "''")}'` : value;
   }
   if (value instanceof Omission) return value.text;
   return typeof value === "object" ? JSON.stringify(value) : String(value);

@@ -78,3 +78,61 @@ test("the lines of an object keep texts apart from numbers and from structure", 
   const object = { texts, list: [{ a: [1, [2, 3]], b: {} }, null, []], "a b": { c: false } };
   expect(parse(objectLines(object).join("\n"))).toEqual(object);
 });
+
+test("texts are quoted as by kubectl", () => {
+  const lines = [
+    ...[
+      "10.96.0.107",
+      "1.14.2",
+      "100m",
+      "25%",
+      "-v",
+      "a:b",
+      "it's",
+      'say "a"',
+      "1e",
+      "=",
+      "yess",
+      "6e12345",
+    ],
+    ...['"1.14"', '"1e3"', '"0x1f"', '"1_000"', '"12:30"', '"yes"', '"on"', '"n"', '""', '"a\\tb"'],
+    ...['"2027-01-31T23:59:00Z"', '"2027-01-31"', "'*/5 * * * *'", "'*'", "'a: b'", "'-'"],
+    ...[`'{"a":"it''s"}'`, "' a'", "'@daily'", "0 3 * * *"],
+  ].map((text) => `- ${text}`);
+  const texts = lines.map((line) => parse(line, { schema: "failsafe" })[0]);
+  expect(objectLines(texts)).toEqual(lines);
+});
+
+test("a Secret hides the fields that are not known to be harmless", () => {
+  const odd = (text: string) =>
+    JSON.stringify({
+      ...secret("a"),
+      metadata: { name: "db", note: text },
+      Data: { [text]: text },
+    });
+  const lines = changed(odd("first"), odd("second"));
+  expect(lines).toEqual(
+    expect.arrayContaining(["+Data: (hidden, changed)", "+  note: (hidden, changed)"]),
+  );
+  expect(lines.join()).not.toMatch(/first|second/);
+});
+
+test("odd values are shown", () => {
+  const odd = JSON.stringify({ ...secret("a"), data: { a: { toString: 1 } } });
+  expect(changed("", odd, { showsSecrets: true })).toContain("+    toString: 1");
+  const long = (end: string) => JSON.stringify({ a: `${'x"'.repeat(5_000_000)}${end}`, b: 1 });
+  expect(changed(long("old"), long("new"))[2]).toMatch(/^\+….*new",$/);
+});
+
+test("what is shown of a value is not far larger than the value", () => {
+  const binary = Buffer.from(Array.from({ length: 1 << 20 }, (_, at) => at % 251));
+  const inserted = Buffer.concat([binary.subarray(0, 100), Buffer.of(0), binary.subarray(100)]);
+  const lines = changed(binary, inserted);
+  expect([lines.length, lines[0]?.slice(0, 15), lines.at(-1)]).toEqual([
+    17,
+    "-000060  60 61 ",
+    "@only a part of this binary value of 1048576, then 1048577 bytes",
+  ]);
+  const deep = JSON.parse(`${'{"a":'.repeat(1500)}1${"}".repeat(1500)}`);
+  expect(objectLines(deep).at(-1)).toBe(`${" ".repeat(128)}a: 1`);
+});

@@ -5,8 +5,14 @@ import { diffArrays } from "diff";
 import type { ByteText } from "../../base/byte-text.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import { counted } from "../counted.ts";
-import { MANAGED_FIELDS, type Mask, usualMask, type View } from "./kubernetes-view.ts";
-import { readableLines } from "./value-lines.ts";
+import {
+  kubernetesLines,
+  MANAGED_FIELDS,
+  type Mask,
+  usualMask,
+  type View,
+} from "./kubernetes-view.ts";
+import { formsOf, HEX_BYTES, hexLines, readableLines } from "./value-lines.ts";
 
 /** Two values that differ in more lines are shown as they are, one below the other. */
 const EDITS_MAX = 2000;
@@ -16,6 +22,9 @@ const CONTEXT_LINES = 3;
 const CONTEXT_CHARACTERS = 60;
 /** A line with more characters is long. */
 const LINE_LENGTH = 4 * CONTEXT_CHARACTERS;
+/** Of a larger binary value, only a part is shown: one inserted byte would change every line. */
+const BINARY_BYTES_MAX = 4096;
+const BINARY_PART_BYTES = 8 * HEX_BYTES;
 
 /** A line that is added, removed or unchanged, or a remark of ours. The text is not yet escaped. */
 export interface DifferenceLine {
@@ -31,11 +40,34 @@ export interface ValueChange {
 }
 
 /** The lines that a change has added and removed, with some lines around them. */
-export function valueDifference({ key, before, after }: ValueChange, view: View): DifferenceLine[] {
+export function valueDifference(change: ValueChange, view: View): DifferenceLine[] {
+  const { key, before, after } = change;
   const mask = changeMask();
-  const [old = [], now = []] = [before, after].map((value) =>
-    value === undefined ? [] : readableLines(key, value, view, mask),
+  const isLargeBinary = (value: Uint8Array | undefined): boolean =>
+    value !== undefined &&
+    value.length > BINARY_BYTES_MAX &&
+    formsOf(value)[0] === "hex" &&
+    kubernetesLines(key, value, view) === undefined;
+  if (!isLargeBinary(before) && !isLargeBinary(after))
+    return lineDifference(change, (value) => readableLines(key, value, view, mask));
+  let first = 0;
+  while (first < (before?.length ?? 0) && before?.[first] === after?.[first]) first++;
+  const start = first - (first % HEX_BYTES);
+  const lines = lineDifference(
+    change,
+    (value) =>
+      kubernetesLines(key, value, view, mask) ??
+      hexLines(value.subarray(start, start + BINARY_PART_BYTES), start),
   );
+  const sizes = [before, after].flatMap((value) => value?.length ?? []).join(", then ");
+  return [...lines, { mark: "@", text: `only a part of this binary value of ${sizes} bytes` }];
+}
+
+function lineDifference(
+  { before, after }: ValueChange,
+  linesOf: (value: Uint8Array) => ByteText[],
+): DifferenceLine[] {
+  const [old = [], now = []] = [before, after].map((value) => (value ? linesOf(value) : []));
   const parts = diffArrays(old, now, { maxEditLength: EDITS_MAX }) ?? [
     { value: old, removed: true, added: false },
     { value: now, removed: false, added: true },

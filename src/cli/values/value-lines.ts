@@ -7,7 +7,7 @@ import { kubernetesLines, kubernetesObject, type Mask, type View } from "./kuber
 /** The formats in which a value is shown. */
 export type Form = "text" | "JSON" | "Kubernetes" | "hex";
 
-const HEX_BYTES = 16;
+export const HEX_BYTES = 16;
 /** Deeper JSON is not indented further: its text would grow with the square of the depth. */
 const DEPTH_MAX = 40;
 
@@ -50,14 +50,15 @@ export function isJson(text: string): boolean {
   }
 }
 
-function hexLines(value: Uint8Array): string[] {
+/** @param offset of `value` in a larger one, a multiple of `HEX_BYTES` */
+export function hexLines(value: Uint8Array, offset = 0): string[] {
   return Array.from({ length: Math.ceil(value.length / HEX_BYTES) }, (_, at) => {
     const bytes = [...value.subarray(at * HEX_BYTES, (at + 1) * HEX_BYTES)];
     const hex = bytes.map((byte) => byte.toString(16).padStart(2, "0")).join(" ");
     const text = bytes.map((byte) =>
       byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : ".",
     );
-    const place = (at * HEX_BYTES).toString(16).padStart(6, "0");
+    const place = (offset + at * HEX_BYTES).toString(16).padStart(6, "0");
     return `${place}  ${hex.padEnd(HEX_BYTES * 3)} ${text.join("")}`;
   });
 }
@@ -66,7 +67,7 @@ function hexLines(value: Uint8Array): string[] {
 export function indentJson(text: string): string {
   let out = "";
   let depth = 0;
-  const tokens = text.match(/"(?:[^"\\]|\\.)*"|[[\]{},:]|[^\s[\]{},:"]+/g) ?? [];
+  const tokens = jsonTokens(text);
   const line = (): string => `\n${"  ".repeat(Math.min(depth, DEPTH_MAX))}`;
   for (const [at, token] of tokens.entries()) {
     const next = tokens[at + 1] ?? "";
@@ -81,4 +82,19 @@ export function indentJson(text: string): string {
     else out += token === ":" ? ": " : token;
   }
   return out;
+}
+
+/** A regular expression for a whole string would overflow its stack at some megabytes. */
+function jsonTokens(text: string): string[] {
+  const tokens: string[] = [];
+  const start = /[[\]{},:"]|[^\s[\]{},:"]+/g;
+  for (let found = start.exec(text); found !== null; found = start.exec(text)) {
+    let end = start.lastIndex;
+    if (found[0] === '"') {
+      while (end < text.length && text[end] !== '"') end += text[end] === "\\" ? 2 : 1;
+      start.lastIndex = ++end;
+    }
+    tokens.push(text.slice(found.index, end));
+  }
+  return tokens;
 }
