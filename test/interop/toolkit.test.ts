@@ -171,11 +171,14 @@ test.each([
 
 test("grep says what it has not searched, and has the exit codes of grep", async () => {
   expect(await ctl("grep hunter|aHVudGVy|hidden|folded|kubectl")).toEqual({
-    code: 1,
+    code: 2,
     out: "",
     error:
-      "not searched: the data of 1 Secret (see --show-secrets), and 1 object that kube-apiserver has encrypted\n",
+      "Error: nothing was found; not searched: the data of 1 Secret (see --show-secrets), and 1 object that kube-apiserver has encrypted\n",
   });
+  expect((await ctl("grep -q hunter")).code).toBe(2);
+  expect(await ctl("grep hunter /app/")).toEqual({ code: 1, out: "", error: "" });
+  expect((await ctl("grep -L hunter")).out).not.toContain(SECRET);
   for (const line of ["grep (", "grep", "grep a --rev 9999", "grep a --nope", "grep a -m -1"])
     expect((await ctl(line)).code, line).toBe(2);
   const endless = await ctl("grep (a+)+b /slow --command-timeout 2s");

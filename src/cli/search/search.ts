@@ -2,6 +2,7 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { type ByteText, decodeBytes } from "../../base/byte-text.ts";
+import { isCbor, isStoredByKubernetes, UNDECODED } from "../kubernetes/decode.ts";
 import { kubernetesLines, MANAGED_FIELDS, type View } from "../values/kubernetes-view.ts";
 import { textLines } from "../values/value-lines.ts";
 
@@ -37,10 +38,16 @@ export interface Found {
   /** Whether a selected line is part of a value that is not text. */
   readonly isBinary: boolean;
   /** Why a part of the value was not searched. */
-  readonly unread: "secret" | "encrypted" | undefined;
+  readonly unread: "secret" | "encrypted" | "undecoded" | undefined;
 }
 
 const ENCRYPTED = /^encryptedByKubeApiserver: /;
+
+/** Whether a Kubernetes object, or a part of it, is not among these lines as text. */
+function isUndecoded(value: Uint8Array, lines: readonly string[] | undefined): boolean {
+  if (lines === undefined) return isCbor(value) || isStoredByKubernetes(value);
+  return isStoredByKubernetes(value) && lines.some((line) => line.includes(`${UNDECODED}: `));
+}
 
 /** Searches a key and its value. A Kubernetes object is searched as people see it, other values as they are stored. */
 export function searchPair({ key, value }: KeyValue, query: Query): Found {
@@ -56,6 +63,7 @@ export function searchPair({ key, value }: KeyValue, query: Query): Found {
   });
   const isEncrypted = ENCRYPTED.test(decoded?.[0] ?? "");
   if (isEncrypted) unread = "encrypted";
+  else if (isUndecoded(value, decoded)) unread ??= "undecoded";
   const text = decoded === undefined ? decodeBytes(value) : "";
   const all = isEncrypted ? [] : (decoded ?? textLines(text));
   const selected: number[] = [];

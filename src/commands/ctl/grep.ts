@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { errorText } from "../../base/error-text.ts";
 import { goQuote } from "../../base/go-quote.ts";
 import { prefixRange } from "../../base/key-range.ts";
 import { OperatingError } from "../../base/operating-error.ts";
@@ -17,7 +18,7 @@ import { Records } from "../../cli/keys/records.ts";
 import { isFormat } from "../../cli/print/printer.ts";
 import { FoundOutput } from "../../cli/search/found-output.ts";
 import { compilePatterns, withTimeLimit } from "../../cli/search/pattern.ts";
-import { type Query, searchPair } from "../../cli/search/search.ts";
+import { type Found, type Query, searchPair } from "../../cli/search/search.ts";
 
 /** The exit codes of grep. */
 const EXIT_CODES = { found: 0, nothing: 1, trouble: 2 } as const;
@@ -34,7 +35,7 @@ export const grep = command({
     "Prints KEY for a key that matches, and KEY:LINE for each line of a value that matches. The\n" +
     "pattern is a regular expression of JavaScript, with the classes of grep -E for ASCII. Kubernetes\n" +
     "objects are searched as YAML.\n\n" +
-    "Exit codes: 0 something was found, 1 nothing was found, 2 an error.",
+    "Exit codes: 0 something was found, 1 nothing was found, 2 an error, or nothing was found\nand some objects could not be searched.",
   examples: [
     "grep nginx:1.26 /registry/deployments/",
     "grep -il password --snapshot backup.db",
@@ -78,9 +79,10 @@ async function run(call: Call): Promise<number> {
   try {
     return (await search(call)) ? EXIT_CODES.found : EXIT_CODES.nothing;
   } catch (error) {
-    if (!(error instanceof OperatingError)) throw error;
     // A script would take the usual exit code 1 for "nothing was found".
-    throw new CommandFailure(EXIT_CODES.trouble, error.message, { cause: error.cause });
+    throw new CommandFailure(EXIT_CODES.trouble, errorText(error), {
+      cause: error instanceof OperatingError ? error.cause : error,
+    });
   }
 }
 
@@ -104,7 +106,7 @@ async function search(call: Call): Promise<boolean> {
   const output = new FoundOutput(call, records, query.linesBefore + query.linesAfter > 0);
   const limited = withTimeLimit(durationMs(values, "command-timeout"));
   const wantsOthers = values.bool("files-without-match");
-  const unread = { secret: 0, encrypted: 0 };
+  const unread = { secret: 0, encrypted: 0, undecoded: 0 };
   let isFound = false;
   await withKeys(call, session, wanted, async (source) => {
     for await (const kvs of batches(source.pieces(range, !query.searchesValues))) {
@@ -113,6 +115,8 @@ async function search(call: Call): Promise<boolean> {
         if (found.unread !== undefined) unread[found.unread]++;
         isFound ||= isMatch;
         if (isFound && values.bool("quiet")) return;
+        // It is not known that an object without a match has none in its unread part.
+        if (!isMatch && found.unread !== undefined) continue;
         if (isMatch === wantsOthers || values.bool("quiet")) continue;
         if (wantsOthers || values.bool("files-with-matches")) output.writeKey(found.key);
         else output.write(found);
@@ -120,7 +124,9 @@ async function search(call: Call): Promise<boolean> {
       records.flush();
     }
   });
-  if (!values.bool("quiet")) call.terminal.error(unreadText(unread));
+  const note = unreadText(unread);
+  if (!isFound && note !== "") throw new OperatingError(`nothing was found; ${note}`);
+  if (!values.bool("quiet") && note !== "") call.terminal.error(`${note}\n`);
   return isFound;
 }
 
@@ -172,10 +178,15 @@ async function* batches(pieces: AsyncIterable<readonly KeyValue[]>): AsyncGenera
 }
 
 /** Without this, "nothing was found" would claim more than was checked. */
-function unreadText({ secret, encrypted }: Record<"secret" | "encrypted", number>): string {
+function unreadText({
+  secret,
+  encrypted,
+  undecoded,
+}: Record<NonNullable<Found["unread"]>, number>): string {
   const parts = [
     secret > 0 && `the data of ${counted(secret, "Secret")} (see --show-secrets)`,
     encrypted > 0 && `${counted(encrypted, "object")} that kube-apiserver has encrypted`,
+    undecoded > 0 && `${counted(undecoded, "object")} in CBOR or with parts that cannot be decoded`,
   ].filter((part) => part !== false);
-  return parts.length === 0 ? "" : `not searched: ${parts.join(", and ")}\n`;
+  return parts.length === 0 ? "" : `not searched: ${parts.join(", and ")}`;
 }
