@@ -106,8 +106,7 @@ test("two clusters are saved, used and removed", async () => {
     "get a --debug",
   ])
     expect(JSON.stringify(await ctl(line))).toMatch(/^(?!.*s3cret)\{"code":0/);
-  expect((await seen("top --once")).out).toMatch(/^ HEALTHY {2}\[prod\] .*LATENCY/s);
-  expect((await ctl("top --once")).out).toMatch(/^ HEALTHY {2}1\/1 up.*LATENCY/s);
+  expect((await ctl("top --once")).out).toMatch(/^ HEALTHY {2}\[prod\] 1\/1 up.*LATENCY/s);
   expect(JSON.parse((await ctl("doctor -w json")).out).status).not.toBe("unknown");
   expect((await ctl("context remove prod")).out).toContain("no context is current now");
   expect((await ctl("context list")).out).toBe(`  open  ${open.endpoint}\n`);
