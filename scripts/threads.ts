@@ -12,6 +12,8 @@ export const threads: Readonly<Record<string, string>> = {
   "import-thread": "src/store-conversion/import-thread.ts",
   /** Builds directories for the offline program. */
   "build-thread": "src/offline/build/build-thread.ts",
+  /** Replays an archive for a command that reads it. */
+  "archive-thread": "src/recovery/history/archive-thread.ts",
   /** Owns the backup directory. */
   "backup-process": "src/recovery/save/backup-process.ts",
   /** Copies the backup directory to a bucket. */

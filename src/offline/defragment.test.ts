@@ -15,10 +15,10 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { type Fault, FaultyDisk } from "../../test/support/harness/faulty-disk.ts";
 import { openLmdbBackend } from "../core/backend/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
-import { StoppedError } from "./build/build-in-worker.ts";
+import { describeFailure } from "../store-conversion/describe-failure.ts";
+import { StoppedError } from "../store-conversion/work-thread.ts";
 import { buildDefragmented } from "./build/defragment-build.ts";
 import { type DefragmentHooks, defragmentMember } from "./defragment.ts";
-import { describeFailure } from "./describe-failure.ts";
 
 const ROWS = 20_000;
 

@@ -10,7 +10,8 @@ import { OperatingError } from "../base/operating-error.ts";
 import { CorruptionError, lmdbFormat } from "../core/backend/index.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import { rebuildDerivedTables } from "../store-conversion/index.ts";
-import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
+import { StoppedError } from "../store-conversion/work-thread.ts";
+import { type BuildHooks, buildInWorker } from "./build/build-in-worker.ts";
 import { REMEDY_RESTORE } from "./finding.ts";
 import {
   type MemberRequest,

@@ -10,8 +10,8 @@ import { OperatingError } from "../base/operating-error.ts";
 import { dataPaths } from "../member/index.ts";
 import { FileLock } from "../platform/file-lock.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
+import { describeFailure } from "../store-conversion/describe-failure.ts";
 import { buildExported } from "./build/export-build.ts";
-import { describeFailure } from "./describe-failure.ts";
 import { exportMember } from "./export.ts";
 import { restoredMembers, restoreSnapshot } from "./restore.ts";
 

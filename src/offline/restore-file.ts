@@ -4,9 +4,10 @@ import { mkdtempSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
 import { OperatingError } from "../base/operating-error.ts";
-import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
+import { describeFailure, type Spelling } from "../store-conversion/describe-failure.ts";
+import { StoppedError } from "../store-conversion/work-thread.ts";
+import { type BuildHooks, buildInWorker } from "./build/build-in-worker.ts";
 import type { SnapshotJob } from "./build/snapshot-build.ts";
-import { describeFailure, type Spelling } from "./describe-failure.ts";
 
 /**
  * Writes the state at a point of the archive as a snapshot file. Rejects with an `OperatingError` on

@@ -12,7 +12,8 @@ import { BoltReader, checkBolt } from "../core/bolt/index.ts";
 import { lastValidSnapshot } from "../core/wal/index.ts";
 import { dataPaths } from "../member/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
-import { type buildInWorker, StoppedError } from "./build/build-in-worker.ts";
+import { StoppedError } from "../store-conversion/work-thread.ts";
+import type { buildInWorker } from "./build/build-in-worker.ts";
 import { buildRestored } from "./build/restore-build.ts";
 import { checkTargets, type RestoreRequest, restoredMembers, restoreSnapshot } from "./restore.ts";
 

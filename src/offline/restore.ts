@@ -16,13 +16,14 @@ import { createHostLookup } from "../platform/host-lookup.ts";
 import { isEncryptedFile } from "../recovery/files/index.ts";
 import type { ArchiveSource } from "../recovery/read/choose-timeline.ts";
 import { checkHash, MISSING_HASH } from "../store-conversion/check-hash.ts";
-import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
+import { describeFailure, type Spelling } from "../store-conversion/describe-failure.ts";
+import { StoppedError } from "../store-conversion/work-thread.ts";
+import { type BuildHooks, buildInWorker } from "./build/build-in-worker.ts";
 import type { BuildJob } from "./build/build-thread.ts";
 import type { DirectoryFormat, RestoreNote } from "./build/restore-build.ts";
 import { refuseUsed, storeAt } from "./build/store-database.ts";
 import type { StorageVersion } from "./build/version-edits.ts";
 import { rejectEncoded, rejectPipe } from "./database/unsupported-file.ts";
-import { describeFailure, type Spelling } from "./describe-failure.ts";
 import type { Plan } from "./recover/choose-recovery.ts";
 import { leftIn, UnfinishedDirectory } from "./unfinished-directory.ts";
 

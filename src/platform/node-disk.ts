@@ -264,7 +264,8 @@ export class NodeDisk implements Disk {
   stat(path: string): DiskStat | undefined {
     const found = attempt("stat", path, () => fs.statSync(path, { throwIfNoEntry: false }));
     if (found === undefined) return undefined;
-    return { size: found.size, isDirectory: found.isDirectory(), mode: found.mode & 0o7777 };
+    const { size, mode, mtimeMs: modifiedMs } = found;
+    return { size, isDirectory: found.isDirectory(), mode: mode & 0o7777, modifiedMs };
   }
 
   list(path: string): string[] {

@@ -13,6 +13,8 @@ export interface DiskStat {
   readonly size: number;
   readonly isDirectory: boolean;
   readonly mode: number;
+  /** The time of the last write, if the disk keeps it. */
+  readonly modifiedMs?: number;
 }
 
 /** A few bytes for the start of another open file of the same disk. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { boolFlag, type Flags, int64Flag, listFlag, repeatedFlag, textFlag } from "./flag.ts";
-import { identityFlag, timelineFlags } from "./recovery-flags.ts";
+import { identityFlag, timelineFlag } from "./recovery-flags.ts";
 
 export const snapshotFlag = textFlag("read from this snapshot file instead of a cluster");
 export const backupTimeFlag = textFlag(
@@ -16,7 +16,7 @@ export const archiveFlags: Flags = {
   from: textFlag(
     "read from the archive in this backup directory or s3:// URL instead of a cluster",
   ),
-  timeline: timelineFlags.timeline,
+  timeline: timelineFlag,
   identity: identityFlag,
 };
 

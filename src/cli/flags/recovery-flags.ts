@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { ArchiveLocation } from "../../recovery/history/archive-choice.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import { type FlagValues, textFlag } from "./flag.ts";
 import { pointInTime } from "./point-in-time.ts";
@@ -8,39 +9,20 @@ export const identityFlag = textFlag(
   "file or pipe with a private key of age, for encrypted backups; - for standard input",
 );
 
-export const timelineFlags = {
-  timeline: textFlag(
-    "with --from, the timeline to use if there are several; snapshot list shows them",
-  ),
-  history: textFlag("another name for --timeline"),
-};
+export const timelineFlag = textFlag(
+  "with --from, the timeline to use if there are several; snapshot list shows them",
+);
 
-/** The value of `--timeline` or its alias; empty if neither is set. */
+/** The value of `--timeline`; empty if it is not set. */
 export function wantedTimeline(values: FlagValues): string {
-  const [flag, alias] = Object.keys(timelineFlags).filter(
-    // The --history of `du` is a switch.
-    (name) => values.changed(name) && values.flag(name)?.kind === "string",
-  );
-  if (flag === undefined) return "";
-  if (alias !== undefined)
-    throw badArguments("--history is another name for --timeline; set only one");
-  const timeline = values.ownText(flag);
-  // An unset shell variable must not select another timeline.
-  if (timeline === "") throw badArguments(`--${flag} needs an ID`);
-  if (values.ownText("from") === "") throw badArguments(`--${flag} needs --from`);
+  const timeline = values.ownText("timeline");
+  if (timeline !== "" && values.ownText("from") === "")
+    throw badArguments("--timeline needs --from");
   return timeline;
 }
 
-export interface ArchiveFlags {
-  /** A backup directory or a bucket. */
-  readonly location: string;
-  /** Empty if not set. */
-  readonly timeline: string;
-  readonly identity: string;
-}
-
 /** The values of `--from` and its companions; undefined without them. */
-export function archiveOf(values: FlagValues): ArchiveFlags | undefined {
+export function archiveOf(values: FlagValues): ArchiveLocation | undefined {
   const [location, identity] = [values.ownText("from"), values.ownText("identity")];
   const timeline = wantedTimeline(values);
   if (location !== "") return { location, timeline, identity };

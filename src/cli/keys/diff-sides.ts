@@ -3,10 +3,11 @@
 // The two states that the flags of `diff` select.
 
 import type { KeyRange } from "../../base/key-range.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import type { OpenKeys } from "../../recovery/history/key-source.ts";
 import { RevisionTimes } from "../../recovery/history/revision-times.ts";
 import { readIdentities } from "../../recovery/read/identities.ts";
-import type { Target } from "../../recovery/read/target.ts";
+import { absenceText, type Target } from "../../recovery/read/target.ts";
 import type { Call } from "../command.ts";
 import { type Session, withClient } from "../connect.ts";
 import { badArguments } from "../failures/exit-code.ts";
@@ -29,16 +30,16 @@ export async function diffSides(call: Call, session: Session, range: KeyRange) {
   const archive = values.text("from") === "" ? undefined : archiveOf(values);
   if (archive !== undefined) {
     const { archivedSides } = await import("./diff-archive.ts");
-    return { after, ...(await archivedSides(call, archive, start)) };
+    return { after, ...(await archivedSides(call, archive, range, start)) };
   }
   if (start?.kind === "time") {
     const advice = "--from-rev REVISION, --snapshot FILE or --from BACKUP_DIRECTORY";
-    const find = (times: RevisionTimes) => times.revisionAt(start.unixMs, advice);
+    const find = (times: RevisionTimes) => times.revisionsAt(start.unixMs, advice);
     const { options } = session;
-    return {
-      before: keys(await withClient(options, () => RevisionTimes.with(options, find))),
-      after,
-    };
+    const { revision, latest } = await withClient(options, () => RevisionTimes.with(options, find));
+    if (latest > revision)
+      throw new OperatingError(absenceText(start, revision, latest, "--from-rev"));
+    return { before: keys(revision), after };
   }
   const revision = values.counter("from-rev");
   if (identity === "") return { before: keys(revision, snapshot), after };

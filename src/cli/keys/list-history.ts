@@ -6,25 +6,19 @@ import { encodeText } from "../../base/byte-text.ts";
 import { prefixRange } from "../../base/key-range.ts";
 import { localTime } from "../../base/local-time.ts";
 import { RpcError } from "../../client/index.ts";
+import type { ArchiveLocation } from "../../recovery/history/archive-choice.ts";
 import type { PeriodQuery } from "../../recovery/history/archived-versions.ts";
-import { historyOf } from "../../recovery/history/cluster-history.ts";
-import { warnOfEarlyProgress } from "../../recovery/history/past.ts";
 import { RevisionTimes } from "../../recovery/history/revision-times.ts";
 import { type KeyVersion, versionsAfter } from "../../recovery/history/versions.ts";
 import { pointText, type Target } from "../../recovery/read/target.ts";
-import { Selection } from "../../recovery/undo/selection.ts";
 import type { Call } from "../command.ts";
-import { commandDeadline, openSession, type Session, withClient } from "../connect.ts";
+import { openSession, type Session, withClient } from "../connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { selectionFlags } from "../flags/key-flags.ts";
-import {
-  type ArchiveFlags,
-  archiveOf,
-  periodEnd,
-  recoveryTarget,
-} from "../flags/recovery-flags.ts";
-import { isInteractive } from "../terminal/interactive.ts";
+import { archiveOf, periodEnd, recoveryTarget } from "../flags/recovery-flags.ts";
+import { selectionOf, unusedText } from "../flags/selection-flags.ts";
 import { showsDifferences } from "../values/difference-text.ts";
+import { historyOf } from "./open-history.ts";
 import { unlessStored } from "./open-keys.ts";
 import { Records } from "./records.ts";
 import { type SpelledValue, valueSpelling } from "./value-spelling.ts";
@@ -33,15 +27,14 @@ import { type ReadEarlier, VersionDifferences } from "./version-differences.ts";
 interface Listing extends PeriodQuery {
   readonly call: Call;
   readonly session: Session;
-  readonly showsTimes: boolean;
   readonly write: (version: KeyVersion, readEarlier?: ReadEarlier) => Promise<void>;
-  readonly warn: (text: string) => void;
 }
 
 /** `history`: the versions of a key, or the changes under a prefix, oldest first. */
 export async function listHistory(call: Call): Promise<number> {
-  const { values, terminal } = call;
-  const [query, archive, selection] = [periodQuery(call), archiveOf(values), new Selection(values)];
+  const { values, reporter } = call;
+  const [query, archive] = [periodQuery(call), archiveOf(values)];
+  const selection = selectionOf(values, call.positional[0] ?? "");
   if (archive === undefined && values.changed("from")) throw badArguments("--from is empty");
   const session = await openSession(call, unlessStored(values));
   const records = await Records.open(call, session.format);
@@ -56,16 +49,12 @@ export async function listHistory(call: Call): Promise<number> {
     (isPrefix ? writeChange : writeVersion)(records, version, shown);
     if (differences) records.tell([await differences.textOf(version, readEarlier)]);
   };
-  const warn = (text: string): void => {
-    records.flush();
-    terminal.error(`Warning: ${text}\n`);
-  };
-  // Scripts parse the text output of one key's history, which had no times in earlier releases.
-  const showsTimes = isPrefix || !records.isText || isInteractive(call);
-  const listing = { ...query, call, session, showsTimes, write, warn };
+  const listing = { ...query, call, session, write };
   try {
     records.tell([await (archive ? fromArchive(listing, archive) : fromCluster(listing)), "\n"]);
-    for (const text of selection.warnings({ isOnlyReading: true })) warn(text);
+    // The output shows the keys that an unused --exclude has not excluded.
+    for (const { flag, text } of selection.unused)
+      if (flag !== "exclude") reporter.notice(unusedText(flag, text, "changed key"));
   } finally {
     records.flush();
   }
@@ -90,13 +79,13 @@ function periodQuery({ positional, values }: Call): PeriodQuery {
 }
 
 /** Returns the last line. */
-async function fromArchive(listing: Listing, flags: ArchiveFlags): Promise<string> {
-  const { withArchive } = await import("../../recovery/history/archive.ts");
+async function fromArchive(listing: Listing, flags: ArchiveLocation): Promise<string> {
+  const { archiveReader } = await import("./open-archive.ts");
   const { listArchive } = await import("../../recovery/history/archive-choice.ts");
   const { ArchivedVersions } = await import("../../recovery/history/archived-versions.ts");
   const listed = await listArchive(flags);
-  return withArchive(listing.call, async (archive) => {
-    const versions = new ArchivedVersions(archive, listed, listing, listing.warn);
+  return archiveReader(listing.call)(async (archive) => {
+    const versions = new ArchivedVersions(archive, listed, listing, listing.call.reporter);
     for await (const version of versions) await listing.write(version);
     const end = archive.obstacle?.kind === "end" ? ", where it ends" : "";
     return `read the archive from revision ${versions.firstRevision} to ${pointText(archive)}${end}`;
@@ -109,17 +98,13 @@ function fromCluster(listing: Listing): Promise<string> {
   return withClient(session.options, (client) =>
     RevisionTimes.with(session.options, async (times) => {
       const history = historyOf(call, session, client);
-      const [oldest] = await Promise.all([
-        history.oldest(range.key),
-        warnOfEarlyProgress(call, client, { deadlineMs: commandDeadline(call.values) }),
-      ]);
-      const first = since ? await revisionOf(since, "--since", times) : oldest;
-      const last = await revisionOf(until, "--until", times);
+      const oldest = await history.oldest(range.key);
+      const first = since ? (await revisionsOf(since, "--since", times)).revision : oldest;
+      const { latest: last } = await revisionsOf(until, "--until", times);
       const compacted = `the revisions before ${oldest} have been compacted; --from reads them from an archive`;
       if (last < oldest) throw new CommandFailure(ExitCode.error, compacted);
-      if (first < oldest) listing.warn(compacted);
-      const shownTimes = listing.showsTimes ? times : new RevisionTimes([]);
-      const versions = versionsAfter(history, range, Math.max(first, oldest), shownTimes);
+      if (first < oldest) call.reporter.lack(compacted);
+      const versions = versionsAfter(history, range, Math.max(first, oldest), times);
       const readEarlier: ReadEarlier = async ({ key, revision }) => {
         try {
           return (await history.read(key, revision - 1)).kv?.value;
@@ -139,9 +124,12 @@ function fromCluster(listing: Listing): Promise<string> {
   );
 }
 
-async function revisionOf(target: Target, flag: string, times: RevisionTimes): Promise<number> {
-  if (target.kind !== "time") return target.kind === "latest" ? Infinity : target.revision;
-  return times.revisionAt(target.unixMs, `${flag} REVISION or --from BACKUP_DIRECTORY`);
+/** The lowest and the highest revision that a target can mean. */
+async function revisionsOf(target: Target, flag: string, times: RevisionTimes) {
+  if (target.kind === "time")
+    return times.revisionsAt(target.unixMs, `${flag} REVISION or --from BACKUP_DIRECTORY`);
+  const revision = target.kind === "latest" ? Infinity : target.revision;
+  return { revision, latest: revision };
 }
 
 function writeVersion(records: Records, of: KeyVersion, shown: SpelledValue | undefined): void {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { KeyRange } from "../../base/key-range.ts";
-import { historyOf } from "../../recovery/history/cluster-history.ts";
+import type { ArchiveLocation } from "../../recovery/history/archive-choice.ts";
 import { clusterSource, readingOptions } from "../../recovery/history/cluster-source.ts";
 import type { KeySource } from "../../recovery/history/key-source.ts";
 import type { Target } from "../../recovery/read/target.ts";
@@ -9,7 +9,8 @@ import type { Call } from "../command.ts";
 import { durationMs, type Session, type SessionOptions, withClient } from "../connect.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import type { FlagValues } from "../flags/flag.ts";
-import { type ArchiveFlags, archiveOf, recoveryTarget } from "../flags/recovery-flags.ts";
+import { archiveOf, recoveryTarget } from "../flags/recovery-flags.ts";
+import { historyOf } from "./open-history.ts";
 
 export interface Wanted {
   readonly range: KeyRange;
@@ -18,7 +19,7 @@ export interface Wanted {
   /** The snapshot file to read instead of a cluster; empty for none. */
   readonly snapshot: string;
   /** The archive to read instead of a cluster, and the flag that has its target. */
-  readonly archive?: ArchiveFlags & { readonly target: Target; readonly flag: string };
+  readonly archive?: ArchiveLocation & { readonly target: Target; readonly flag: string };
 }
 
 /** For a command that reads `--snapshot` or `--from` instead of a cluster, and then needs no password. */
@@ -55,18 +56,17 @@ export async function withKeys<T>(
   work: (source: KeySource) => Promise<T>,
 ): Promise<T> {
   if (archive !== undefined) {
-    const { listArchive, sourceOf, withArchivedKeys } = await import(
-      "../../recovery/history/archive-choice.ts"
-    );
+    const { listArchive, sourceOf } = await import("../../recovery/history/archive-choice.ts");
+    const { withArchivedKeys } = await import("./open-archive.ts");
     const source = sourceOf(await listArchive(archive), archive.target, archive.flag);
-    return withArchivedKeys(call, source, work);
+    return withArchivedKeys(call, source, range, work);
   }
   if (snapshot !== "") {
     const { withSnapshot } = await import("./snapshot-source.ts");
     return withSnapshot(snapshot, revision, work);
   }
+  const patienceMs = durationMs(call.values, "command-timeout");
   return withClient(readingOptions(session.options), async (client) => {
-    const patienceMs = durationMs(call.values, "command-timeout");
     const history = historyOf(call, session, client);
     return work(await clusterSource({ client, range, revision, patienceMs, history }));
   });

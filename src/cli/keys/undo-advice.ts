@@ -1,62 +1,94 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The warnings of an undo that may not do what its user expects, each with the command that would.
+// Why an undo may not do what its user expects, and what it has left, each with the command that helps.
 
 import { bytesOf } from "../../base/binary-string.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { patternOf } from "../../recovery/undo/key-pattern.ts";
 import type { PrefixHistory } from "../../recovery/undo/prefix-history.ts";
 import type { Step } from "../../recovery/undo/undo-plan.ts";
+import { LEASE_DENIED } from "../../recovery/undo/write-plan.ts";
 import { counted } from "../counted.ts";
+import { unusedText } from "../flags/selection-flags.ts";
 import { relatedCommand, type UndoQuery, undoCommand } from "./undo-query.ts";
 
-/** A time rarely falls right before the mistake: in a busy prefix, an ordinary write comes first. */
-export function otherWrites(
+/** The reasons not to write a plan. */
+export function doubtsOf(
   query: UndoQuery,
-  { changes, targetRevision }: PrefixHistory,
-): string | undefined {
-  const { until, selection } = query;
-  const counts = new Map<number, number>();
-  for (const { revision, isSelected } of changes.keys.values())
-    if (isSelected) counts.set(revision, (counts.get(revision) ?? 0) + 1);
-  const { untilRevision } = changes;
-  const others = [...counts].filter(
-    ([revision]) => revision <= untilRevision === (until !== undefined),
+  history: PrefixHistory,
+  steps: readonly Step[],
+): string[] {
+  const mistyped = query.selection.unused.map(
+    ({ flag, text }) =>
+      `${unusedText(flag, text, "changed or existing key")}; correct it, or omit it`,
   );
-  const [revision, keys = 0] = others.sort((a, b) => b[1] - a[1])[0] ?? [];
-  if (revision === undefined || (until !== undefined && others.length === 1)) return undefined;
-  const reverted =
-    until === undefined
-      ? `only the first write after that time, revision ${untilRevision}, which may not be the mistake`
-      : `${others.length} writes after that time, which may not all be mistakes`;
-  const rivals = until === undefined ? [...counts] : others;
-  if (rivals.some(([other, count]) => other !== revision && count === keys)) {
-    const words = `history --prefix --since ${targetRevision}`;
-    return `this reverts ${reverted}. To list the writes, use: ${relatedCommand(query, words, selection.flags)}`;
-  }
-  const largest = until === undefined ? "The largest later write is kept:" : "The largest is";
-  return `this reverts ${reverted}. ${largest} revision ${revision}, with ${counted(keys, "key")}; to revert only that, use --to ${revision - 1}`;
+  const isGuess = query.target.kind === "time" && query.until === undefined;
+  const differs = steps.some(({ action }) => action !== "exclude");
+  return [
+    ...history.doubts,
+    ...mistyped,
+    ...(isGuess && differs ? otherWrites(query, history) : []),
+  ];
+}
+
+/** What remains of the mistake after these steps. */
+export function lacksOf(
+  query: UndoQuery,
+  history: PrefixHistory,
+  steps: readonly Step[],
+): string[] {
+  const isDenied = steps.some(({ reason }) => reason === LEASE_DENIED);
+  return [
+    ...(isDenied
+      ? ["some keys with leases were skipped: permission denied; repeat this as root"]
+      : []),
+    // With --until, the user has said which deletes were intended.
+    ...(query.until === undefined ? laterDeletes(query, history, steps) : []),
+    ...steps.filter(keepsMistake).map((step) => keptMistake(query, history, step)),
+  ];
+}
+
+export function keepsMistake({ action, mistakeRevision }: Step): boolean {
+  return action === "keep" && mistakeRevision > 0;
+}
+
+/** A time rarely falls right before the mistake: in a busy prefix, an ordinary write comes first. */
+function otherWrites(query: UndoQuery, { changes, targetRevision }: PrefixHistory): string[] {
+  const counts = new Map<number, number>();
+  for (const { first, revision, isSelected } of changes.keys.values())
+    for (const each of isSelected ? new Set([first?.revision ?? revision, revision]) : [])
+      counts.set(each, (counts.get(each) ?? 0) + 1);
+  const [[revision, keys] = [0, 0], second] = [...counts].sort((a, b) => b[1] - a[1]);
+  if (second === undefined) return [];
+  const largest =
+    keys > second[1]
+      ? ` The largest is revision ${revision}, with ${counted(keys, "key")}; to revert only that, use --to ${revision - 1}.`
+      : "";
+  const words = `history --prefix --since ${targetRevision}`;
+  return [
+    `several writes follow that time, and the first, revision ${changes.untilRevision}, may not be the mistake.${largest} ` +
+      `To revert the first, use --to ${targetRevision}, and to revert all, add --until latest. ` +
+      `To list them, run: ${relatedCommand(query, words, query.selection.flags)}`,
+  ];
 }
 
 /** Clients such as Kubernetes delete each key in a revision of its own, so one mistake has many. */
-export function laterDeletes(
+function laterDeletes(
   query: UndoQuery,
-  { targetRevision }: PrefixHistory,
+  { targetRevision, changes }: PrefixHistory,
   steps: readonly Step[],
-): string | undefined {
-  const deleted = steps.filter(({ staysDeleted }) => staysDeleted);
-  if (deleted.length === 0) return undefined;
-  const remark = deleted.every(({ isLeaseKnown }) => isLeaseKnown)
-    ? ""
-    : ", perhaps by the expiry of their leases";
-  return (
-    `this undo does not bring back ${counted(deleted.length, "key")} that later revisions have deleted${remark}. To bring back every ` +
-    `deleted key, run: ${undoCommand(query, { words: `--deleted --prefix --to ${targetRevision}` })}`
-  );
+): string[] {
+  const count = steps.filter(({ staysDeleted }) => staysDeleted).length;
+  if (count === 0) return [];
+  return [
+    `this undo does not bring back ${counted(count, "key")} that later revisions have deleted. If those deletes were ` +
+      `intended, add --until ${changes.untilRevision}. To bring back every deleted key, run: ` +
+      undoCommand(query, { words: `--deleted --prefix --to ${targetRevision}` }),
+  ];
 }
 
 /** A later write may have left the mistake in the value, as a controller does that writes only an object's status. */
-export function keptMistake(
+function keptMistake(
   query: UndoQuery,
   { targetRevision, hasGap }: PrefixHistory,
   step: Step,

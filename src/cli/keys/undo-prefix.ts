@@ -1,100 +1,100 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
-import { rpcErrors } from "../../api/rpc-errors.ts";
 import { bytesOf } from "../../base/binary-string.ts";
-import { isRpcError } from "../../client/index.ts";
+import type { Client } from "../../client/index.ts";
 import { readingOptions } from "../../recovery/history/cluster-source.ts";
-import { needsItsService } from "../../recovery/undo/object-key.ts";
-import { type PrefixHistory, prefixHistory } from "../../recovery/undo/prefix-history.ts";
-import { restoreKey } from "../../recovery/undo/restore-key.ts";
-import { isWrite, LOCK, plan, type Step } from "../../recovery/undo/undo-plan.ts";
+import { RevisionTimes } from "../../recovery/history/revision-times.ts";
+import type { PrefixHistory } from "../../recovery/undo/prefix-history.ts";
+import { readUndo } from "../../recovery/undo/read-undo.ts";
+import { isWrite, LOCK, planUndo, type Step } from "../../recovery/undo/undo-plan.ts";
+import type { UndoSources } from "../../recovery/undo/undo-request.ts";
+import { writePlan } from "../../recovery/undo/write-plan.ts";
 import type { Call } from "../command.ts";
-import { commandDeadline, openSession, withClient } from "../connect.ts";
+import { commandDeadline, durationMs, openSession, withClient } from "../connect.ts";
 import { counted } from "../counted.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { isConfirmed } from "../terminal/confirmation.ts";
 import { differenceText, showsDifferences } from "../values/difference-text.ts";
+import { archiveReader } from "./open-archive.ts";
+import { historyOf } from "./open-history.ts";
 import { Records } from "./records.ts";
-import { keptMistake, laterDeletes, otherWrites } from "./undo-advice.ts";
-import { type UndoQuery, wantedUndo } from "./undo-query.ts";
+import { doubtsOf, keepsMistake, lacksOf } from "./undo-advice.ts";
+import { relatedCommand, type UndoQuery, undoCommand, wantedUndo } from "./undo-query.ts";
 
-/** Writes in flight. */
-const WRITERS = 16;
 /** The preview has the changed lines of this many keys, and of each at most this many. */
 const SHOWN = { keys: 20, changedLines: 40, wholeValueLines: 5 };
-const LEASE_DENIED = "permission denied for it, or for another key of its lease";
 
 /** `undo --prefix`: previews, asks, and then writes each key if it has not changed since. */
 export async function undoPrefix(call: Call, prefix: string): Promise<number> {
-  const { values, terminal } = call;
+  const { values, reporter } = call;
   const wanted = wantedUndo(call, prefix);
   const opened = await openSession(call);
   const session = { ...opened, options: { ...opened.options, waitsForRateLimits: true } };
+  const query = { ...wanted, call, session };
   const records = await Records.open(call, session.format);
   const isDryRun = values.bool("dry-run");
-  const options = () => ({ deadlineMs: commandDeadline(values) });
-  const warn = (text: string | false | undefined): void => {
-    records.flush();
-    if (text) terminal.error(`Warning: ${text}\n`);
-  };
   await withClient(readingOptions(session.options), async (client) => {
-    const query = { ...wanted, call, session, client, options };
-    const history = await prefixHistory(query);
-    const steps = await plan(query, history);
+    const facts = await readUndo(query, sourcesOf(query, client));
+    let steps = planUndo(query, facts);
     const writes = steps.filter(isWrite);
-    preview(records, query, history, steps, await differencesOf(query, writes));
-    for (const warning of [...history.warnings, ...wanted.selection.warnings()]) warn(warning);
-    if (wanted.target.kind === "time" && !wanted.isDeletedOnly) warn(otherWrites(query, history));
-    const warnOfKept = (among: readonly Step[]): void => {
-      for (const step of among) if (keepsMistake(step)) warn(keptMistake(query, history, step));
-    };
-    warnOfKept(steps);
-    // Repeated later, `--to 10m` could take a good write, or this run's, for the mistake.
-    if (wanted.target.kind === "time" && writes.length > 0)
-      records.tell([`To repeat this, use --to ${history.targetRevision} instead of the time.\n`]);
-    const { untilRevision } = history.changes;
-    if (wanted.until?.kind === "time" && writes.length > 0 && Number.isFinite(untilRevision))
-      records.tell([`To repeat this, use --until ${untilRevision} instead of the time.\n`]);
+    preview(records, query, facts, steps, await differencesOf(call, client, writes));
+    const doubts = doubtsOf(query, facts, steps);
+    const isRefused = doubts.length > 0 && !values.bool("force");
+    if (isRefused) writeRecords(records, steps, true);
+    else if (writes.length > 0) tellRevisions(records, query, facts);
     records.flush();
+    reporter.doubt(...doubts);
     if (!isDryRun && writes.length > 0) {
       confirm(query, writes.length);
-      for (const isLast of [false, true])
-        await write(
-          query,
-          writes.filter(({ name }) => needsItsService(name) === isLast),
-        );
-      for (const step of writes) if (!isWrite(step)) records.tell(lineOf(step));
-      records.tell([`Done: ${totals(steps, ["restored", "deleted", "kept", "skipped"])}\n`]);
-      warnOfKept(writes);
+      steps = await write(call, client, records, steps);
     }
-    for (const step of steps) {
-      const { name, action, reason } = step;
-      const members = {
-        key: bytesOf(name),
-        action,
-        reason,
-        dry_run: isDryRun,
-        mistake_revision: keepsMistake(step) ? step.mistakeRevision : undefined,
-      };
-      if (!records.isText)
-        records.write(
-          () => members,
-          () => [],
-        );
-    }
-    // With --until, the user has said which deletes were intended.
-    if (wanted.until === undefined) warn(laterDeletes(query, history, steps));
-    if (steps.some(({ reason }) => reason === LEASE_DENIED)) {
-      const text = "some keys with leases were skipped: permission denied; repeat this as root";
-      throw new CommandFailure(ExitCode.error, text);
-    }
+    writeRecords(records, steps, isDryRun);
+    for (const text of lacksOf(query, facts, steps)) reporter.lack(text);
   }).finally(() => records.flush());
   return ExitCode.success;
 }
 
-function keepsMistake({ action, mistakeRevision }: Step): boolean {
-  return action === "keep" && mistakeRevision > 0;
+function sourcesOf(query: UndoQuery, client: Client): UndoSources {
+  const { call, session, archive } = query;
+  return {
+    client,
+    patienceMs: durationMs(call.values, "command-timeout"),
+    history: historyOf(call, session, client),
+    revisionsAt: (unixMs, advice) =>
+      RevisionTimes.with(session.options, (times) => times.revisionsAt(unixMs, advice)),
+    archive,
+    withArchive: archiveReader(call),
+    reporter: call.reporter,
+    commands: {
+      undoDeleted: (revision) =>
+        undoCommand(query, { words: `--deleted --prefix --to ${revision}` }),
+      diffFrom: (revision) => relatedCommand(query, `diff --from-rev ${revision}`, []),
+    },
+  };
+}
+
+/** Repeated later, `--to 10m` could take a good write, or this run's, for the mistake. */
+function tellRevisions(records: Records, { target, until }: UndoQuery, history: PrefixHistory) {
+  const { targetRevision, changes } = history;
+  if (target.kind === "time")
+    records.tell([`To repeat this, use --to ${targetRevision} instead of the time.\n`]);
+  if (until?.kind === "time" && Number.isFinite(changes.untilRevision))
+    records.tell([`To repeat this, use --until ${changes.untilRevision} instead of the time.\n`]);
+}
+
+function writeRecords(records: Records, steps: readonly Step[], isDryRun: boolean): void {
+  for (const step of records.isText ? [] : steps)
+    records.write(
+      () => ({
+        key: bytesOf(step.name),
+        action: step.action,
+        reason: step.reason,
+        dry_run: isDryRun,
+        mistake_revision: keepsMistake(step) ? step.mistakeRevision : undefined,
+      }),
+      () => [],
+    );
 }
 
 function lineOf({ name, action, reason }: Step) {
@@ -109,11 +109,12 @@ function totals(steps: readonly Step[], words: readonly string[]): string {
 }
 
 /** For a person, the lines that the first writes would change. */
-async function differencesOf({ call, client, options }: UndoQuery, writes: readonly Step[]) {
+async function differencesOf(call: Call, client: Client, writes: readonly Step[]) {
   const texts = new Map<Step, string>();
   for (const step of showsDifferences(call) ? writes.slice(0, SHOWN.keys) : []) {
     const [key, after] = [bytesOf(step.name), step.before?.value];
-    const { kvs } = await client.call(KVService.range, { key }, { ...options(), repeatable: true });
+    const options = { deadlineMs: commandDeadline(call.values), repeatable: true };
+    const { kvs } = await client.call(KVService.range, { key }, options);
     const before = kvs[0]?.value;
     const linesMax = before && after ? SHOWN.changedLines : SHOWN.wholeValueLines;
     texts.set(step, differenceText(call, { key, before, after }, linesMax));
@@ -167,28 +168,13 @@ function confirm({ call: { values, terminal }, session }: UndoQuery, count: numb
     throw new CommandFailure(ExitCode.error, "not changed");
 }
 
-/** Changes the action of each step that could not be written. */
-async function write({ call, client, options }: UndoQuery, steps: readonly Step[]) {
-  let next = 0;
-  const writer = async (): Promise<void> => {
-    for (let step = steps[next++]; step !== undefined; step = steps[next++]) {
-      const { name, before } = step;
-      const outcome = await restoreKey(client, bytesOf(name), step, before, options()).catch(
-        (error: unknown) => {
-          // A lease may have keys outside the prefix; that must not stop the other writes.
-          if (!before?.lease || !isRpcError(error, rpcErrors.permissionDenied)) throw error;
-          Object.assign(step, { action: "skip", reason: LEASE_DENIED });
-        },
-      );
-      if (outcome === "changed")
-        Object.assign(step, { action: "keep", reason: "changed just now" });
-      if (outcome === "leaseExpired")
-        Object.assign(step, { action: "skip", reason: "its lease has expired" });
-    }
-  };
-  await Promise.all(Array.from({ length: WRITERS }, writer)).catch((error: unknown) => {
-    next = steps.length;
+async function write(call: Call, client: Client, records: Records, steps: readonly Step[]) {
+  const options = () => ({ deadlineMs: commandDeadline(call.values) });
+  const results = await writePlan(client, steps, options).catch((error: unknown) => {
     call.terminal.error("Some keys may have been written; repeat the command to finish.\n");
     throw error;
   });
+  for (const [at, step] of results.entries()) if (step !== steps[at]) records.tell(lineOf(step));
+  records.tell([`Done: ${totals(results, ["restored", "deleted", "kept", "skipped"])}\n`]);
+  return results;
 }

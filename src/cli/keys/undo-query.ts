@@ -2,47 +2,33 @@
 
 import { withoutCredentials } from "../../base/bucket-url.ts";
 import { variableOf } from "../../base/flag-input.ts";
-import { type KeyRange, prefixRange } from "../../base/key-range.ts";
+import { prefixRange } from "../../base/key-range.ts";
 import { shellWord } from "../../base/shell-word.ts";
-import type { CallOptions, Client } from "../../client/index.ts";
-import type { Target } from "../../recovery/read/target.ts";
-import { Selection } from "../../recovery/undo/selection.ts";
+import type { ArchiveLocation } from "../../recovery/history/archive-choice.ts";
+import type { UndoRequest } from "../../recovery/undo/undo-request.ts";
 import type { Call } from "../command.ts";
 import type { Session } from "../connect.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import { CLIENT_CONFIG } from "../flags/client-config.ts";
-import {
-  type ArchiveFlags,
-  archiveOf,
-  periodEnd,
-  recoveryTarget,
-} from "../flags/recovery-flags.ts";
+import { archiveOf, periodEnd, recoveryTarget } from "../flags/recovery-flags.ts";
+import { selectionOf } from "../flags/selection-flags.ts";
 
 /** The flags that select the archive. */
-const ARCHIVE_FLAGS = ["from", "timeline", "history", "identity"];
+const ARCHIVE_FLAGS = ["from", "timeline", "identity"];
 /** The flags that select the cluster. */
 const CLUSTER_FLAGS = ["cacert", "cert", "key", "discovery-srv", "discovery-srv-name"];
 const SECURITY_FLAGS = ["insecure-transport", "insecure-discovery", "insecure-skip-tls-verify"];
 
 /** The command line of `undo --prefix`. */
-export interface WantedUndo {
+export interface WantedUndo extends UndoRequest {
   readonly prefix: string;
-  readonly range: KeyRange;
-  readonly target: Exclude<Target, { kind: "latest" }>;
-  /** Undefined for the first change after the target. */
-  readonly until: Target | undefined;
-  /** `--deleted`: only keys that do not exist now are written. */
-  readonly isDeletedOnly: boolean;
-  readonly selection: Selection;
   /** Undefined to use only the cluster's history. */
-  readonly archive: ArchiveFlags | undefined;
+  readonly archive: ArchiveLocation | undefined;
 }
 
 export interface UndoQuery extends WantedUndo {
   readonly call: Call;
   readonly session: Session;
-  readonly client: Client;
-  readonly options: () => CallOptions;
 }
 
 export function wantedUndo({ values }: Call, prefix: string): WantedUndo {
@@ -52,8 +38,17 @@ export function wantedUndo({ values }: Call, prefix: string): WantedUndo {
   const target = recoveryTarget(to || String(values.counter("rev")));
   if (target.kind === "latest") throw badArguments("--to must be a revision or a time");
   const until = periodEnd(values.text("until") || (isDeletedOnly ? "latest" : ""), target, "to");
-  const [selection, archive] = [new Selection(values), archiveOf(values)];
-  return { prefix, range: prefixRange(prefix), target, until, isDeletedOnly, selection, archive };
+  return {
+    prefix,
+    range: prefixRange(prefix),
+    target,
+    until,
+    isDeletedOnly,
+    selection: selectionOf(values, prefix),
+    archive: archiveOf(values),
+    dropsExpiredLeases: values.bool("drop-expired-leases"),
+    includesLocks: values.bool("include-locks"),
+  };
 }
 
 export interface OtherUndo {

@@ -10,6 +10,7 @@ import type { Event, KeyValue } from "../../api/gen/mvccpb.ts";
 import type { Init } from "../../api/message-codec.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { type ByteText, decodeBytes, encodeText } from "../../base/byte-text.ts";
+import type { Reporter } from "../../base/contracts/reporter.ts";
 import { prefixRange } from "../../base/key-range.ts";
 import { type Client, RpcError, WatchStream } from "../../client/index.ts";
 import type { ClusterHistory } from "../../recovery/history/cluster-history.ts";
@@ -39,6 +40,7 @@ export interface MirrorOptions {
   readonly operationsMax: number;
   /** Reads a long backlog without a watch. Undefined to watch from any revision, as etcdctl does. */
   readonly history?: ClusterHistory | undefined;
+  readonly reporter: Pick<Reporter, "doubt">;
 }
 
 /** Copies keys from one cluster to another and keeps following. */
@@ -80,7 +82,7 @@ export class Mirror {
       if (oldest > reached || round === CATCH_UP_ROUNDS_MAX) {
         const cause =
           oldest > reached ? "--rev is the compacted revision" : "the destination is too slow";
-        history.announceWatch(current - reached, cause);
+        this.#doubtWatch(current - reached, cause);
         break;
       }
       try {
@@ -95,12 +97,18 @@ export class Mirror {
       } catch (error) {
         if (error instanceof DestinationFailure) throw error.cause;
         if (!(error instanceof RpcError)) throw error;
-        history.announceWatch(current - reached, `a read has failed: ${error.details}`);
+        this.#doubtWatch(current - reached, `a read has failed: ${error.details}`);
         return this.#without(watch, reached);
       }
       reached = Math.max(reached, current);
     }
     return { reached, watch };
+  }
+
+  #doubtWatch(revisions: number, cause: string): void {
+    this.#options.reporter.doubt(
+      `a watch that starts ${revisions} revisions back can stall etcd's writes, and is needed because ${cause}. Omit --rev to copy the present keys instead`,
+    );
   }
 
   async #without(watch: Watch | undefined, reached: number): Promise<Position> {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What `--from`, `--at`, `--to` and `--history` select.
+// What `--from`, `--at`, `--to` and `--timeline` select.
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -3,7 +3,7 @@
 import { type BucketsFile, findBuckets } from "../../offline/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import type { Call } from "../command.ts";
-import { ExitCode } from "../failures/exit-code.ts";
+import { badArguments, ExitCode } from "../failures/exit-code.ts";
 import { databaseOptions } from "./database.ts";
 import { reading } from "./reading.ts";
 
@@ -17,10 +17,8 @@ export function withBuckets<T>(
   printsRows: boolean,
   work: (file: BucketsFile) => Promise<T>,
 ): Promise<T> {
-  // Earlier releases accepted the flag, so it is no error.
-  if (call.values.text("write-out") !== "simple") {
-    call.terminal.error("Warning: util db prints only text; remove --write-out\n");
-  }
+  if (call.values.text("write-out") !== "simple")
+    throw badArguments("util db prints only text; remove --write-out");
   const found = findBuckets(databaseOptions(call, path, new NodeDisk()));
   const passes = [{ path: found.path, times: 1 }];
   return reading(call, { passes, isOfEtcd: false, printsRows }, (disk) => work({ ...found, disk }));

@@ -55,7 +55,7 @@ export function replayedLines(request: RestoreRequest, replayed: Replayed): stri
   const catalog = request.archive?.catalog;
   const [ignored] = catalog?.ignored ?? [];
   return [
-    ...replayed.warnings.map((text) => `Warning: ${text}`),
+    ...replayed.notices.map((text) => `Warning: ${text}`),
     `Replayed ${backup} to ${pointText(replayed)}, entry ${index}`,
     `Applied ${entries} archived ${entries === 1 ? "entry" : "entries"} of timeline ${timeline ?? "unknown"}`,
     ...(catalog === undefined ? [] : recordedUsersLines(catalog, backup, replayed)),
@@ -94,7 +94,7 @@ export function timelineWarnings(catalog: ChosenTimeline): string[] {
   return [
     ...unread,
     `Warning: using timeline ${catalog.timeline}; ${catalog.location} also has:`,
-    ...catalog.unused.map((text) => `  --history ${text}`),
+    ...catalog.unused.map((text) => `  --timeline ${text}`),
   ];
 }
 

@@ -7,7 +7,7 @@ import { openSession } from "../../cli/connect.ts";
 import { ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { decodeFlag, snapshotFlag } from "../../cli/flags/key-flags.ts";
-import { identityFlag, timelineFlags } from "../../cli/flags/recovery-flags.ts";
+import { identityFlag, timelineFlag } from "../../cli/flags/recovery-flags.ts";
 import { viewFlags } from "../../cli/flags/view-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { onePrefix } from "../../cli/keys/listing.ts";
@@ -49,7 +49,7 @@ export const diff = command({
     from: textFlag("backup directory or s3:// URL to read the earlier state from"),
     at: textFlag("with --from, the time to compare from, such as 2027-01-31T23:59"),
     until: textFlag("with --from, the archived revision or time to compare to, or latest"),
-    ...timelineFlags,
+    timeline: timelineFlag,
     identity: identityFlag,
     values: boolFlag("show old and new values; on a terminal, the changed lines"),
     decode: decodeFlag,

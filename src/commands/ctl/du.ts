@@ -6,6 +6,7 @@ import { FolderSizes, type Size } from "../../base/folder-sizes.ts";
 import { siBytes } from "../../base/si-bytes.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { counted } from "../../cli/counted.ts";
+import { forceFlag } from "../../cli/failures/command-reporter.ts";
 import { boolFlag, int64Flag } from "../../cli/flags/flag.ts";
 import { keyFlags } from "../../cli/flags/key-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
@@ -29,6 +30,7 @@ export const du = command({
   },
   flags: {
     ...keyFlags,
+    force: forceFlag,
     depth: int64Flag("levels of folders to show", 1n),
     history: boolFlag("count history too"),
   },

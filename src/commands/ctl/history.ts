@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../cli/command.ts";
+import { forceFlag } from "../../cli/failures/command-reporter.ts";
 import { boolFlag, textFlag } from "../../cli/flags/flag.ts";
 import { archiveFlags, decodeFlag, selectionFlags } from "../../cli/flags/key-flags.ts";
 import { viewFlags } from "../../cli/flags/view-flags.ts";
@@ -38,6 +39,7 @@ export const history = command({
     values: boolFlag("with --prefix, also show the values"),
     ...selectionFlags,
     ...archiveFlags,
+    force: forceFlag,
   },
   run,
 });

@@ -2,16 +2,17 @@
 
 import { type Call, command } from "../../cli/command.ts";
 import { openSession, readTls, type Session, withClient } from "../../cli/connect.ts";
+import { forceFlag } from "../../cli/failures/command-reporter.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import type { FlagValues } from "../../cli/flags/flag.ts";
 import { boolFlag, int64Flag, textFlag, uintFlag } from "../../cli/flags/flag.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
+import { historyOf } from "../../cli/keys/open-history.ts";
 import { Mirror } from "../../cli/recipes/mirror.ts";
 import { askPassword, passwordLogin } from "../../cli/terminal/password.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { Waiting } from "../../cli/terminal/waiting.ts";
 import type { ClientOptions } from "../../client/index.ts";
-import { historyOf } from "../../recovery/history/cluster-history.ts";
 
 export const makeMirror = command({
   words: ["make-mirror"],
@@ -41,6 +42,7 @@ export const makeMirror = command({
     "dest-user": textFlag("user[:password] to authenticate as at the destination"),
     "dest-password": textFlag("password to authenticate with at the destination"),
   },
+  ownFlags: { force: forceFlag },
   run,
 });
 
@@ -104,6 +106,7 @@ function mirror(call: Call, session: Session, there: ClientOptions): Promise<str
           revision: values.counter("rev"),
           operationsMax: values.counter("max-txn-ops"),
           history: program.isExact ? undefined : historyOf(call, session, source),
+          reporter: call.reporter,
         }),
         terminal,
       ),

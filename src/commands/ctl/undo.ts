@@ -6,17 +6,16 @@ import { leaseHex } from "../../base/lease-hex.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
+import { forceFlag } from "../../cli/failures/command-reporter.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { restoreFlags, selectionFlags } from "../../cli/flags/key-flags.ts";
-import { identityFlag, timelineFlags } from "../../cli/flags/recovery-flags.ts";
+import { identityFlag, timelineFlag } from "../../cli/flags/recovery-flags.ts";
 import { viewFlags } from "../../cli/flags/view-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
+import { historyOf } from "../../cli/keys/open-history.ts";
 import { Records } from "../../cli/keys/records.ts";
-import { isInteractive } from "../../cli/terminal/interactive.ts";
 import { differenceText, showsDifferences } from "../../cli/values/difference-text.ts";
-import { historyOf } from "../../recovery/history/cluster-history.ts";
-import { warnOfEarlyProgress } from "../../recovery/history/past.ts";
 import {
   hasExpired,
   isLockKey,
@@ -25,7 +24,7 @@ import {
 } from "../../recovery/undo/restore-key.ts";
 
 const PREFIX_FLAGS = [
-  ...["to", "until", "deleted", "from", "timeline", "history", "identity", "yes"],
+  ...["to", "until", "deleted", "from", "timeline", "identity", "yes"],
   ...Object.keys(selectionFlags),
 ];
 
@@ -72,8 +71,9 @@ export const undo = command({
     from: textFlag(
       "with --prefix, a backup directory or s3:// URL with an archive, for compacted history",
     ),
-    ...timelineFlags,
+    timeline: timelineFlag,
     identity: identityFlag,
+    force: forceFlag,
     yes: boolFlag("with --prefix, write without asking"),
   },
   run,
@@ -102,11 +102,7 @@ async function run(call: Call): Promise<number> {
   const restored = await withClient(session.options, async (client) => {
     const history = historyOf(call, session, client);
     const now = await history.read(key);
-    let [before] = await Promise.all([
-      lastVersionBefore(history, now, key, revision),
-      // Only the last delete is searched in the history.
-      now.kv === undefined && revision === 0 && warnOfEarlyProgress(call, client, options()),
-    ]);
+    let before = await lastVersionBefore(history, now, key, revision);
     if (before === undefined && revision !== 0) {
       throw notChanged(
         `the key did not exist at revision ${revision}; \`history\` lists its revisions, and ` +
@@ -140,9 +136,7 @@ async function run(call: Call): Promise<number> {
       lease: restored?.lease ? leaseHex(restored.lease) : undefined,
       dry_run: isDryRun,
     }),
-    () => [
-      isInteractive(call) ? sentence(word, restored, isDryRun) : scriptLine(restored, isDryRun),
-    ],
+    () => [sentence(word, restored, isDryRun)],
   );
   records.flush();
   return ExitCode.success;
@@ -153,12 +147,6 @@ function sentence(key: string, restored: KeyValue | undefined, isDryRun: boolean
   if (restored === undefined)
     return `${isDryRun ? "Would delete" : "Deleted"} ${name}, which its last change created\n`;
   return `${isDryRun ? "Would restore" : "Restored"} ${name} to revision ${restored.modRevision}\n`;
-}
-
-function scriptLine(restored: KeyValue | undefined, isDryRun: boolean): string {
-  const result =
-    restored === undefined ? "deleted: it was new" : `as of revision ${restored.modRevision}`;
-  return `${result}${isDryRun ? " (dry run)" : ""}\n`;
 }
 
 function notChanged(reason: string): CommandFailure {

@@ -5,15 +5,21 @@
 import { resolve } from "node:path";
 import { isBucketUrl } from "../../base/bucket-url.ts";
 import { OperatingError } from "../../base/operating-error.ts";
-import type { Call } from "../../cli/command.ts";
-import type { ArchiveFlags } from "../../cli/flags/recovery-flags.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { type Catalog, type ChainBase, readCatalog } from "../read/catalog.ts";
 import { type ArchiveSource, chooseTimeline } from "../read/choose-timeline.ts";
 import { readIdentities } from "../read/identities.ts";
 import type { Target } from "../read/target.ts";
-import { withArchive } from "./archive.ts";
-import type { KeySource } from "./key-source.ts";
+
+/** Where an archive is, and how to read it. */
+export interface ArchiveLocation {
+  /** A backup directory or a bucket. */
+  readonly location: string;
+  /** Empty for the one that the target or the cluster means. */
+  readonly timeline: string;
+  /** The file with private keys; empty for none. */
+  readonly identity: string;
+}
 
 /** The files of all timelines, and the keys that decrypt them. A pipe gives those keys only once. */
 export interface ListedArchive {
@@ -22,7 +28,7 @@ export interface ListedArchive {
   readonly identities: readonly string[];
 }
 
-export async function listArchive(flags: ArchiveFlags): Promise<ListedArchive> {
+export async function listArchive(flags: ArchiveLocation): Promise<ListedArchive> {
   const identities = readIdentities(flags.identity);
   const disk = new NodeDisk();
   const { location } = flags;
@@ -30,6 +36,11 @@ export async function listArchive(flags: ArchiveFlags): Promise<ListedArchive> {
     throw noBackups(location, ": it is not a directory");
   const all = await readCatalog(disk, location);
   return { all, timeline: flags.timeline, identities };
+}
+
+/** The same location with the files that it has now. */
+export async function listAgain(listed: ListedArchive): Promise<ListedArchive> {
+  return { ...listed, all: await readCatalog(new NodeDisk(), listed.all.location) };
 }
 
 /** @param flag the flag that has the target, for messages */
@@ -42,20 +53,6 @@ export function sourceOf(listed: ListedArchive, target: Target, flag: string): A
 function noBackups(location: string, cause: string): OperatingError {
   const text = `${location} has no backups${cause}; set --from to the place that has the backup files, such as DATA_DIR/backups`;
   return new OperatingError(text);
-}
-
-/** Runs work on the archived keys of a revision or a time. */
-export function withArchivedKeys<T>(
-  call: Call,
-  source: ArchiveSource,
-  work: (keys: KeySource) => Promise<T>,
-): Promise<T> {
-  return withArchive(call, async (archive) => {
-    const { warnings } = await archive.open(source);
-    for (const text of [...warnings, ...otherTimelines(source)])
-      call.terminal.error(`Warning: ${text}\n`);
-    return work(archive);
-  });
 }
 
 /** After a restore, the newest timeline lacks what an operator is usually looking for. */

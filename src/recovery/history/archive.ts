@@ -4,39 +4,63 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { binaryString } from "../../base/binary-string.ts";
 import { errorText } from "../../base/error-text.ts";
 import { behind, type KeyRange, spanOf } from "../../base/key-range.ts";
 import { OperatingError } from "../../base/operating-error.ts";
-import type { Call } from "../../cli/command.ts";
-import { badArguments } from "../../cli/failures/exit-code.ts";
-import { longWork } from "../../cli/util/long-work.ts";
-import { type CallArchive, withArchiveThread } from "../../offline/build/build-in-worker.ts";
-import type { StepQuery } from "../read/archive-cursor.ts";
+import { threadUrl } from "../../base/thread-url.ts";
+import type { ArgumentsOf, ResultOf } from "../../platform/call-channel.ts";
+import { resultOf, type WorkHooks, withWorkThread } from "../../store-conversion/work-thread.ts";
 import type { ArchiveSource } from "../read/choose-timeline.ts";
 import type { KeyEvent } from "../read/key-event.ts";
 import type { Obstacle, Replayed } from "../read/replay-archive.ts";
-import { absenceWarnings, type Target } from "../read/target.ts";
+import { absenceText, type Target } from "../read/target.ts";
+import type { ArchiveCursor, StepQuery } from "./archive-cursor.ts";
+import type { ArchiveCalls } from "./archive-thread.ts";
 import type { KeySource } from "./key-source.ts";
 
-/** Runs work with a reader of archives. Its store is decrypted, and is deleted also after a signal. */
-export function withArchive<T>(call: Call, work: (archive: Archive) => Promise<T>): Promise<T> {
-  return longWork(call, { isOfEtcd: false }, async (hooks, clearProgress) => {
-    const directory = temporaryDirectory();
-    const remove = (): void => rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
-    // A command exits without unwinding when the reader of its output is gone.
-    process.once("exit", remove);
-    try {
-      return await withArchiveThread(hooks, (cursor) =>
-        work(new Archive(cursor, join(directory, "store"), clearProgress)).finally(() =>
-          // The store is of no further use, so only the work's own error matters.
-          cursor("close").catch(() => {}),
-        ),
+/** Calls a method of the `ArchiveCursor` in the other thread. */
+type CallArchive = <Name extends keyof ArchiveCursor>(
+  method: Name,
+  ...args: ArgumentsOf<ArchiveCursor[Name]>
+) => Promise<ResultOf<ArchiveCursor[Name]>>;
+
+/** Runs work with a reader of archives. */
+export type WithArchive = <T>(work: (archive: Archive) => Promise<T>) => Promise<T>;
+
+/** The keys for which a time must be exact. */
+export interface WantedKeys {
+  readonly range: KeyRange;
+  readonly selection?: { has(name: string): boolean };
+}
+
+/**
+ * Runs work with a reader of archives. Its store is decrypted, and is deleted afterwards.
+ * @param clearProgress called before results are returned, which the caller may print
+ */
+export async function readArchive<T>(
+  hooks: WorkHooks,
+  clearProgress: () => void,
+  work: (archive: Archive) => Promise<T>,
+): Promise<T> {
+  const directory = temporaryDirectory();
+  const remove = (): void => rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
+  // A command exits without unwinding when the reader of its output is gone.
+  process.once("exit", remove);
+  const entry = { url: threadUrl("archive-thread", import.meta.url), name: "archive reader" };
+  try {
+    return await withWorkThread<ArchiveCalls, T>(entry, hooks, (thread) => {
+      const cursor: CallArchive = async (method, ...args) =>
+        resultOf(await thread.call("callCursor", method, args)) as never;
+      return work(new Archive(cursor, join(directory, "store"), clearProgress)).finally(() =>
+        // The store is of no further use, so only the work's own error matters.
+        cursor("close").catch(() => {}),
       );
-    } finally {
-      process.off("exit", remove);
-      remove();
-    }
-  });
+    });
+  } finally {
+    process.off("exit", remove);
+    remove();
+  }
 }
 
 function temporaryDirectory(): string {
@@ -88,10 +112,24 @@ export class Archive implements KeySource {
     }
   }
 
-  /** What is uncertain about the revision that `changes` has reached for a time. */
-  async warningsAt(target: Target, flag: string): Promise<string[]> {
-    const latest = await this.#cursor("latestRevisionAt", target);
-    return absenceWarnings(target, this.revision, latest, flag);
+  /**
+   * Call this after reaching a time. If the recording member was absent then, this moves over all
+   * revisions that the time can mean.
+   * @throws {OperatingError} if one of them changes a wanted key
+   */
+  async requireExact(target: Target, flag: string, { range, selection }: WantedKeys) {
+    const lowest = this.revision;
+    const revision = await this.latestRevisionAt(target);
+    if (revision <= lowest) return;
+    const failure = new OperatingError(absenceText(target, lowest, revision, flag));
+    for await (const events of this.changes(range, { kind: "revision", revision }, "keys"))
+      if (events.some(({ kv }) => selection?.has(binaryString(kv.key)) ?? true)) throw failure;
+    if (this.obstacle !== undefined) throw failure;
+  }
+
+  /** The highest revision that the cluster can have had at a target, which has been reached. */
+  latestRevisionAt(target: Target): Promise<number> {
+    return this.#cursor("latestRevisionAt", target);
   }
 
   async *pieces(range: KeyRange, namesOnly = false): AsyncGenerator<readonly KeyValue[]> {
@@ -110,6 +148,8 @@ export class Archive implements KeySource {
   }
 
   superseded(): never {
-    throw badArguments("--history cannot be combined with --from; use --snapshot with a backup");
+    throw new OperatingError(
+      "--history cannot be combined with --from; use --snapshot with a backup",
+    );
   }
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { Reporter } from "../../base/contracts/reporter.ts";
 import type { KeyRange } from "../../base/key-range.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import type { ChainBase } from "../read/catalog.ts";
@@ -9,6 +10,8 @@ import type { Archive } from "./archive.ts";
 import { covers, isAfter, type ListedArchive, otherTimelines, sourceOf } from "./archive-choice.ts";
 import { eachPair } from "./key-source.ts";
 import { type KeyVersion, versionOf } from "./versions.ts";
+
+const LATEST = { kind: "latest" } as const;
 
 export interface PeriodQuery {
   readonly range: KeyRange;
@@ -27,14 +30,9 @@ export class ArchivedVersions {
   readonly #source: ArchiveSource;
   /** The oldest first. */
   readonly #bases: readonly ChainBase[];
-  readonly #warn: (text: string) => void;
+  readonly #reporter: Reporter;
 
-  constructor(
-    archive: Archive,
-    listed: ListedArchive,
-    query: PeriodQuery,
-    warn: (text: string) => void,
-  ) {
+  constructor(archive: Archive, listed: ListedArchive, query: PeriodQuery, reporter: Reporter) {
     const { since, until } = query;
     const ofStart = since && sourceOf(listed, since, "--since");
     // No timeline fits a start before the first backup.
@@ -42,45 +40,43 @@ export class ArchivedVersions {
     this.#bases = this.#source.catalog.bases.toSorted((a, b) => a.revision - b.revision);
     this.#archive = archive;
     this.#query = query;
-    this.#warn = warn;
+    this.#reporter = reporter;
   }
 
   /** For a single key, its state at the start comes first. */
   async *[Symbol.asyncIterator](): AsyncGenerator<KeyVersion> {
-    const { range, until, wantsValues } = this.#query;
+    const { range, wantsValues } = this.#query;
     const archive = this.#archive;
     const { catalog } = this.#source;
-    const unreadable: string[] = [];
     let last: KeyVersion | undefined;
     for (let start: Target | undefined = this.#start(); start !== undefined; start = this.#next()) {
       // An earlier backup would lead to the same obstacle again.
       const bases = catalog.bases.filter(({ revision }) => revision > archive.revision);
       const source = { ...this.#source, catalog: { ...catalog, bases }, target: start };
-      const { warnings } = await archive.open(source);
-      for (const text of warnings) this.#warn(text);
+      for (const text of (await archive.open(source)).notices) this.#reporter.notice(text);
       this.firstRevision ||= archive.revision;
       if (range.rangeEnd === undefined) {
         const state = await this.#changedState(last);
         if (state !== undefined) yield state;
         last = state ?? last;
       }
-      for await (const events of archive.changes(range, until, wantsValues ? "values" : "keys")) {
+      for await (const events of this.#changes(wantsValues ? "values" : "keys")) {
         const versions = events.map((event) => versionOf(event));
         yield* versions;
         last = versions.at(-1);
       }
-      if (archive.obstacle === undefined) break;
-      if (archive.obstacle.kind === "broken") unreadable.push(archive.obstacle.reason);
+      if (archive.obstacle === undefined) return;
     }
-    // If the timeline ends before the period does, another one may have the rest.
-    const remarks =
-      archive.obstacle === undefined
-        ? await archive.warningsAt(until, "--until")
-        : otherTimelines({ ...this.#source, target: { kind: "latest" } });
-    for (const text of remarks) this.#warn(text);
-    if (unreadable.length === 0) return;
-    const text = `the list is incomplete: ${unreadable.join("; ")}; add the segments of another member, or set --since to a later backup`;
-    throw new OperatingError(text);
+  }
+
+  /** If the recording member was absent at `until`, this includes each change that may precede that time. */
+  async *#changes(content: "keys" | "values") {
+    const [archive, { range, until }] = [this.#archive, this.#query];
+    yield* archive.changes(range, until, content);
+    if (archive.obstacle !== undefined) return;
+    const revision = await archive.latestRevisionAt(until);
+    if (revision > archive.revision)
+      yield* archive.changes(range, { kind: "revision", revision }, content);
   }
 
   #start(): Target {
@@ -88,16 +84,25 @@ export class ArchivedVersions {
     const { catalog } = this.#source;
     if (since !== undefined && this.#bases.some((base) => covers(base, since))) return since;
     const first = this.#bases.find((base) => since === undefined || isAfter(base, since));
-    if (first === undefined) return { kind: "latest" };
+    if (first === undefined) return this.#afterEnd(since);
     if (isAfter(first, until)) {
       const text = `${catalog.location} lacks that period; its next backup has ${pointText(first)}`;
       throw new OperatingError(text);
     }
     if (since !== undefined)
-      this.#warn(
+      this.#reporter.lack(
         `the archive lacks ${targetText(since)}, so the list begins after ${pointText(first)}`,
       );
     return { kind: "revision", revision: first.revision };
+  }
+
+  /** For a period that begins after the archive, or in a gap that no backup follows. */
+  #afterEnd(since: Target | undefined): Target {
+    if (since !== undefined && this.#query.until.kind === "latest")
+      this.#reporter.lack(
+        `the archive ends before ${targetText(since)}; omit --from to read the cluster`,
+      );
+    return LATEST;
   }
 
   /** The backup after an obstacle; undefined if there is none in the period. */
@@ -105,14 +110,33 @@ export class ArchivedVersions {
     const { revision, obstacle } = this.#archive;
     const next = this.#bases.find((base) => base.revision > revision);
     if (next === undefined) {
-      if (obstacle?.kind === "gap") this.#warn(`later changes are unknown: ${obstacle.reason}`);
+      this.#reportEnd();
       return undefined;
     }
     const unknown = `revisions ${revision + 1} to ${next.revision}`;
-    this.#warn(`the changes in ${unknown} are unknown: ${obstacle?.reason}`);
+    this.#reporter.lack(`the changes in ${unknown} are unknown: ${obstacle?.reason}`);
     return isAfter(next, this.#query.until)
       ? undefined
       : { kind: "revision", revision: next.revision };
+  }
+
+  /** The timeline ends before the period does. Another one may have the rest. */
+  #reportEnd(): void {
+    const [archive, { until }, { catalog }] = [this.#archive, this.#query, this.#source];
+    const { kind, reason } = archive.obstacle ?? {};
+    const own = catalog.timelines.find(({ timeline }) => timeline === catalog.timeline);
+    const isContinued = catalog.timelines.some(
+      ({ firstMs }) => firstMs > (own?.lastMs ?? Infinity),
+    );
+    const others = isContinued ? otherTimelines({ ...this.#source, target: LATEST }) : [];
+    if (kind !== "end")
+      this.#reporter.lack(
+        `later changes are unknown: ${reason}; add the segments of another member`,
+      );
+    else if (until.kind !== "latest" || others.length > 0)
+      this.#reporter.lack(
+        [`the list ends with the archive, at ${pointText(archive)}`, ...others].join("; "),
+      );
   }
 
   /** The key's state at a backup, unless it is the last version that was listed. */
@@ -121,7 +145,7 @@ export class ArchivedVersions {
     for await (const kv of eachPair(this.#archive, range))
       return kv.modRevision === last?.revision ? undefined : versionOf({ kv, isDeleted: false });
     if (last !== undefined && last.version !== 0)
-      this.#warn(`the key was deleted in those revisions`);
+      this.#reporter.lack("the key was deleted in those revisions");
     return undefined;
   }
 }

@@ -3,21 +3,20 @@
 // The one way in which our commands read a cluster's history.
 //
 // For each 1,000 revisions that upstream etcd sends to a watch that is behind, it reads all later revisions
-// again, under the lock that writes need. So only the last 10,000 revisions are watched. Earlier changes come
-// from ranges at a revision, or from a snapshot, whose costs are linear. ADR 85 has the reasons.
+// again, under the lock that writes need. So only recent revisions are watched (`watch-limit.ts`).
+// Earlier changes come from ranges at a revision, or from a snapshot, whose costs are linear. ADR 85 has the reasons.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
+import type { Reporter } from "../../base/contracts/reporter.ts";
 import { type KeyRange, spanOf } from "../../base/key-range.ts";
-import type { Call } from "../../cli/command.ts";
-import { durationMs, type Session } from "../../cli/connect.ts";
-import { ByteProgress } from "../../cli/util/byte-progress.ts";
-import { type Client, isRpcError, RpcError, WATCH_BACKLOG_MAX } from "../../client/index.ts";
+import { OperatingError } from "../../base/operating-error.ts";
+import { type Client, isRpcError, RpcError } from "../../client/index.ts";
 import type { KeyEvent } from "../read/key-event.ts";
-import { compactedMeanwhile, oldestRevision, watchPast } from "./past.ts";
-import { RevisionTimes } from "./revision-times.ts";
+import { compactedMeanwhile, oldestRevision, quietMsOf, watchPast } from "./past.ts";
+import { WATCH_REVISIONS_MIN, watchLimitOf } from "./watch-limit.ts";
 
 const DELETE = 1;
 /** The versions of one key that are read with a range each, and held in memory. */
@@ -29,30 +28,17 @@ export interface HistoryReading {
   readonly client: Client;
   /** Time limit for each response. */
   readonly patienceMs: number;
-  /** See `PastOptions`. */
-  readonly quietMs?: number;
   /** Whether the endpoints are etcdx members, where a long watch delays no write. */
   readonly isEtcdx: () => Promise<boolean>;
   /** Shows the download of a snapshot. */
-  readonly progress?: Pick<ByteProgress, "update" | "finish">;
-  readonly warn: (text: string) => void;
-}
-
-/** The history of the cluster that a command is connected to. */
-export function historyOf(call: Call, { options }: Session, client: Client, quietMs = 0) {
-  return new ClusterHistory({
-    client,
-    quietMs,
-    patienceMs: durationMs(call.values, "command-timeout"),
-    isEtcdx: () => RevisionTimes.with(options, (times) => times.areOfEtcdx()),
-    progress: new ByteProgress(call.terminal),
-    warn: (text) => call.terminal.error(`Warning: ${text}\n`),
-  });
+  readonly progress?: { update(done: number, total: number): void; finish(): void };
+  readonly reporter: Pick<Reporter, "notice" | "doubt">;
 }
 
 export class ClusterHistory {
   readonly #reading: HistoryReading;
-  #isEtcdx: Promise<boolean> | undefined;
+  #watchLimit: Promise<number> | undefined;
+  #quietMs: Promise<number> | undefined;
 
   constructor(reading: HistoryReading) {
     this.#reading = reading;
@@ -72,15 +58,14 @@ export class ClusterHistory {
 
   /** Whether a watch for the changes after a revision would be harmless. */
   async mayWatch(after: number, current: number): Promise<boolean> {
-    if (current - after <= WATCH_BACKLOG_MAX) return true;
-    this.#isEtcdx ??= this.#reading.isEtcdx();
-    return this.#isEtcdx;
+    return current - after <= WATCH_REVISIONS_MIN || current - after <= (await this.watchLimit());
   }
 
-  /** Warns of a watch that `mayWatch` does not allow. */
-  announceWatch(revisions: number, cause: string): void {
-    const text = `this starts a watch ${revisions} revisions back, which can delay etcd's writes`;
-    this.#reading.warn(`${text}, because ${cause}`);
+  /** How many revisions back a watch may start without delaying the cluster's writes. */
+  watchLimit(): Promise<number> {
+    const { client, patienceMs, isEtcdx } = this.#reading;
+    this.#watchLimit ??= watchLimitOf(client, patienceMs, isEtcdx);
+    return this.#watchLimit;
   }
 
   /** The changes after a revision, at least up to the time of the call, in batches of whole revisions. */
@@ -94,7 +79,10 @@ export class ClusterHistory {
         if (typeof linear === "number") reached = linear;
         else {
           obstacle = linear;
-          this.announceWatch(current - reached, `no snapshot could be read: ${obstacle}`);
+          this.#reading.reporter.doubt(
+            `a watch that starts ${current - reached} revisions back can stall etcd's writes, and no snapshot could be read instead: ${obstacle}. ` +
+              "Read an archive with --from, or start at a later revision",
+          );
         }
       } else reached = yield* this.#watched(range, reached, current, withPrevious);
       if (reached < end) ({ current } = await this.read(range.key));
@@ -120,7 +108,9 @@ export class ClusterHistory {
 
   /** Returns the revision that it has reached, which is below `current` only after the watch's deadline. */
   async *#watched(range: KeyRange, after: number, current: number, prevKv: boolean) {
-    const { client, quietMs = 0 } = this.#reading;
+    const { client } = this.#reading;
+    this.#quietMs ??= quietMsOf(client, this.#options);
+    const quietMs = await this.#quietMs;
     const request = { ...range, startRevision: after + 1, prevKv };
     const options = { ...this.#options, quietMs, current };
     let reached = after;
@@ -137,8 +127,12 @@ export class ClusterHistory {
       return Math.max(reached, current);
     } catch (error) {
       const isLate = error instanceof RpcError && error.code === GrpcCode.deadlineExceeded;
-      if (isLate && reached > after) return reached;
-      throw error;
+      if (!isLate) throw error;
+      if (reached > after) return reached;
+      throw new OperatingError(
+        `the changes after revision ${after} did not arrive in time, as after a large delete: raise --command-timeout, or read an archive with --from`,
+        { cause: error },
+      );
     }
   }
 
@@ -149,11 +143,11 @@ export class ClusterHistory {
       yield ofKey.events;
       return ofKey.current;
     }
-    const { client, patienceMs, progress, warn } = this.#reading;
+    const { client, patienceMs, progress, reporter } = this.#reading;
     const { memberSnapshot } = await import("./member-snapshot.ts");
     const { SnapshotEvents } = await import("./snapshot-events.ts");
     const report = (done: number, total: number) => progress?.update(done, total);
-    const file = await memberSnapshot(client, patienceMs, report, warn).finally(() =>
+    const file = await memberSnapshot(client, patienceMs, report, reporter).finally(() =>
       progress?.finish(),
     );
     if (typeof file === "string") return file;

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import { DiskError, type DiskFile } from "../../base/contracts/disk.ts";
+import type { Reporter } from "../../base/contracts/reporter.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { siBytes } from "../../base/si-bytes.ts";
@@ -26,7 +27,7 @@ export async function memberSnapshot(
   client: Client,
   patienceMs: number,
   report: (done: number, total: number) => void,
-  warn: (text: string) => void,
+  reporter: Pick<Reporter, "notice">,
 ): Promise<DiskFile | string> {
   const [disk, directory] = [new NodeDisk(), tmpdir()];
   let file: DiskFile | undefined;
@@ -43,7 +44,7 @@ export async function memberSnapshot(
       return `${directory} has less than ${siBytes(FREE_SPACE_FACTOR * dbSize)} free; set TMPDIR`;
     }
     if (dbSize >= WARNED_BYTES_MIN)
-      warn(
+      reporter.notice(
         `this downloads a snapshot of ${siBytes(dbSize)}; do not defragment the member meanwhile, or its requests wait for the download`,
       );
     deadlineMs = Date.now() + Math.max(snapshotTimeoutMs(dbSize), patienceMs);

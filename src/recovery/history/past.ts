@@ -9,7 +9,6 @@ import {
 import type { Init } from "../../api/message-codec.ts";
 import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
 import { OperatingError } from "../../base/operating-error.ts";
-import type { Call } from "../../cli/command.ts";
 import {
   type CallOptions,
   type Client,
@@ -25,6 +24,8 @@ import {
 const PROGRESS_MS = 50;
 /** These releases can report progress for a watch that is behind. */
 const EARLY_PROGRESS = /^3\.5\.(\d|1[0-2])$/;
+/** They serve a watch that is behind every 100 ms. */
+const EARLY_PROGRESS_QUIET_MS = 2000;
 
 export interface PastOptions extends CallOptions {
   /** For a server that reports progress too early: the history has ended after this long without a past event. */
@@ -118,22 +119,13 @@ async function* watchOnce(
   }
 }
 
-/** Warns and returns true if the server's history can seem to end too early. */
-export async function warnOfEarlyProgress(
-  { terminal }: Call,
-  client: Client,
-  options: CallOptions,
-  repeatable = false,
-): Promise<boolean> {
-  const optional = { ...options, repeatable, isOptional: true };
+/** The `quietMs` that this server needs. */
+export async function quietMsOf(client: Client, options: CallOptions): Promise<number> {
+  const optional = { ...options, repeatable: true, isOptional: true };
   const status = client.call(MaintenanceService.status, {}, optional);
   // Later releases may show their status only to root.
   const { version = "" } = (await status.catch(() => undefined)) ?? {};
-  if (!EARLY_PROGRESS.test(version)) return false;
-  terminal.error(
-    `Warning: etcd ${version} does not show where its history ends, so a slow member can hide changes: check the result\n`,
-  );
-  return true;
+  return EARLY_PROGRESS.test(version) ? EARLY_PROGRESS_QUIET_MS : 0;
 }
 
 /** False if a revision has been compacted, or a restore has skipped it. */

@@ -37,7 +37,7 @@ const goEtcd = failing(GrpcCode.unimplemented, "unknown service etcdx.Activity")
 test("members complete each other, and the first to know a revision is right", async () => {
   const times = new RevisionTimes([goEtcd, member(5), member(2, 3000)]);
   expect(await times.of([1, 2, 5])).toEqual([0, 5000, 5000]);
-  expect(await times.revisionAt(9000)).toBe(9);
+  expect((await times.revisionsAt(9000, "")).revision).toBe(9);
 });
 
 test("long lists are asked for in parts, and a member that cannot tell is asked once", async () => {
@@ -52,7 +52,8 @@ test("long lists are asked for in parts, and a member that cannot tell is asked 
 test("an unknown time has its reason", async () => {
   const dead = failing(GrpcCode.unavailable, "connection refused");
   const reasonOf = (...members: Member[]) =>
-    expect(new RevisionTimes(members).revisionAt(3000)).rejects;
+    expect(new RevisionTimes(members).revisionsAt(3000, "--from-rev REVISION or --snapshot FILE"))
+      .rejects;
   await reasonOf(goEtcd, member(5), member(7)).toThrow(`only since ${localTime(5000)}; use --from`);
   await reasonOf(goEtcd).toThrow("Go etcd does not keep the times of revisions; use --from-rev");
   await reasonOf(goEtcd, dead).toThrow("connection refused");

@@ -62,18 +62,11 @@ export class RevisionTimes {
   }
 
   /**
-   * The latest revision at a time in milliseconds since 1970.
+   * The latest revision at a time in milliseconds since 1970. If every member that responds was behind
+   * then, the time lies between `revision` and `latest`.
    * @throws {OperatingError} if no member knows it
    * @throws {RpcError} if none answers
    */
-  async revisionAt(
-    unixMs: number,
-    advice = "--from-rev REVISION or --snapshot FILE",
-  ): Promise<number> {
-    return (await this.revisionsAt(unixMs, advice)).revision;
-  }
-
-  /** Like `revisionAt`. If every member that responds was behind then, the time lies between the two. */
   async revisionsAt(unixMs: number, advice: string): Promise<{ revision: number; latest: number }> {
     const { answers, problem } = await this.#ask({ timesMs: [unixMs] });
     // A member that was behind applied each revision later than the others, so the highest revision

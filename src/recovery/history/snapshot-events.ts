@@ -5,8 +5,8 @@ import { binaryString } from "../../base/binary-string.ts";
 import { compareBytes, copyBytes } from "../../base/bytes.ts";
 import { BoltReader, type ByteSource } from "../../core/bolt/index.ts";
 import { KeyRows, readRevisions } from "../../core/etcd-db/index.ts";
-import type { Span } from "../read/archive-cursor.ts";
 import type { KeyEvent } from "../read/key-event.ts";
+import type { Span } from "./archive-cursor.ts";
 
 /** A batch ends after this many rows or bytes, so that the caller can serve its connections. */
 const BATCH = { rows: 5000, bytes: 2 << 20 };

@@ -193,7 +193,7 @@ export class ChainReader {
     if (unwanted === undefined || other !== undefined) {
       const lines = branches.map(
         ({ file, fingerprint }) =>
-          `\n  --history ${file.timeline}/${fingerprint.toString(16)}  (${file.path})`,
+          `\n  --timeline ${file.timeline}/${fingerprint.toString(16)}  (${file.path})`,
       );
       throw new OperatingError(
         `the timeline has two branches from entry ${ours.index} on; select one:${lines.join("")}`,

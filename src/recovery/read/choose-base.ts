@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { resolve } from "node:path";
+import { isBucketUrl } from "../../base/bucket-url.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { byPosition, fingerprintOf, overlapsAmong, type Window } from "../../core/archive/index.ts";
@@ -20,8 +22,6 @@ export interface Chain {
   readonly base: ChainBase;
   readonly reader: ChainReader;
   readonly start: Applied;
-  /** Set if the backup itself may be later than the target. */
-  readonly warning: string | undefined;
 }
 
 /**
@@ -48,18 +48,20 @@ export async function* chainsTo(disk: Disk, source: ArchiveSource): AsyncGenerat
   for (const base of bases) {
     const reader = readerOf(base);
     const { appliedMs = Infinity, isTimeKnown, ...start } = await reader.start();
-    const latestMs = Math.min(appliedMs, base.unixMs + BACKUP_START_MS_MAX);
-    let warning: string | undefined;
+    const latestMs = Math.min(appliedMs, savedMs(disk, base));
     if (target.kind === "time" && latestMs > target.unixMs) {
       // The time in a backup's name is printed as recoverable, also where no earlier chain reaches it.
       const isPrinted = base.unixMs === target.unixMs;
       const hasOther = bases.some((each) => each !== base && each.window.unixMs >= target.unixMs);
       if (hasOther || (isTimeKnown && !isPrinted)) continue;
       if (!isPrinted)
-        warning = `${base.path} was begun shortly before ${targetText(target)}, and no segment shows the time of its last write, so it may have later writes, up to revision ${base.revision}`;
+        throw new OperatingError(
+          `${base.path} was begun shortly before ${targetText(target)}, and no segment shows the time of its ` +
+            `last write, so it may have later writes; to use its state, set ${flag} ${base.revision}`,
+        );
     }
     isFound = true;
-    yield { base, reader, start, warning };
+    yield { base, reader, start };
   }
   if (isFound) return;
   if (target.kind === "latest" || catalog.bases.length === 0)
@@ -67,6 +69,12 @@ export async function* chainsTo(disk: Disk, source: ArchiveSource): AsyncGenerat
       `${newest} is unreadable; set ${flag} to a revision or a time, or move it away`,
     );
   throw unreachable(source, "no backup is that old", undefined);
+}
+
+/** The time by which a backup had its state. Copying a file can only make its time later. */
+function savedMs(disk: Disk, { path, unixMs }: ChainBase): number {
+  const { modifiedMs = 0 } = (isBucketUrl(path) ? undefined : disk.stat(resolve(path))) ?? {};
+  return Math.min(modifiedMs >= unixMs ? modifiedMs : Infinity, unixMs + BACKUP_START_MS_MAX);
 }
 
 /** This backup, and the earlier ones whose chains reach as far. */

@@ -157,9 +157,8 @@ function named({ timelines }: Catalog, name: string): TimelineSpan[] {
   return timelines.filter(({ timeline }) => clusterOf(timeline).toString(16) === name);
 }
 
-/** Scripts read the list, so it keeps the earlier name of `--timeline`. */
 function timelineError(problem: string, spans: readonly TimelineSpan[], advice = "") {
-  const lines = spans.map((span) => `\n  --history ${timelineText(span)}`);
+  const lines = spans.map((span) => `\n  --timeline ${timelineText(span)}`);
   return new OperatingError(
     lines.length === 0 ? problem : `${problem}; select one:${lines.join("")}${advice}`,
   );

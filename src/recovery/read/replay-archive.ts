@@ -29,7 +29,7 @@ import type { Applied, ChainPart } from "./chain-reader.ts";
 import { type Chain, chainsTo, unreachable } from "./choose-base.ts";
 import type { ArchiveSource } from "./choose-timeline.ts";
 import { plainSnapshot } from "./decryption.ts";
-import { absenceWarnings, type Target } from "./target.ts";
+import { absenceText, type Target } from "./target.ts";
 
 const DECRYPTED = "decrypted.db";
 const COMPACTION_STEP = { maxOperations: 10_000 };
@@ -42,8 +42,8 @@ export interface Replayed extends Applied {
   readonly timeline: TimelineId | undefined;
   /** How many were applied to the backup. */
   readonly entries: number;
-  /** Why later backups were not used, and why the state may not be that of the target. */
-  readonly warnings: readonly string[];
+  /** Why later backups were not used. */
+  readonly notices: readonly string[];
 }
 
 /** Why a replay has stopped before its target. */
@@ -61,6 +61,9 @@ export async function replayArchive(
 ) {
   const { replay, target } = await openReplay(disk, source, directory, report);
   await replay.close({ commits: true });
+  const latest = await latestRevisionAt(disk, source, target);
+  if (latest > target.revision)
+    throw new OperatingError(absenceText(source.target, target.revision, latest));
   return { replayed: target, store: join(directory, lmdbFormat.DATA_FILE) };
 }
 
@@ -81,13 +84,8 @@ export async function openReplay(
     const { reached } = replay;
     if (step !== "reached" && (step.kind !== "end" || source.target.kind !== "latest"))
       throw unreachable(source, [...skipped, step.reason].join("; "), reached);
-    const latestRevision = await latestRevisionAt(disk, source, reached);
-    const warnings = [
-      ...skipped.map((text) => `used an earlier backup, because ${text}`),
-      ...(chain.warning === undefined ? [] : [chain.warning]),
-      ...absenceWarnings(source.target, reached.revision, latestRevision, source.flag),
-    ];
-    return { replay, target: { ...reached, warnings } };
+    const notices = skipped.map((text) => `used an earlier backup, because ${text}`);
+    return { replay, target: { ...reached, notices } };
   } catch (error) {
     await backend.close();
     throw error;
@@ -177,7 +175,7 @@ export class Replay {
     return this.#replayer.store;
   }
 
-  get reached(): Omit<Replayed, "warnings"> {
+  get reached(): Omit<Replayed, "notices"> {
     const { index, term, revision, fingerprint, unixMs } = this.#at;
     const { path: backup, timeline } = this.#chain.base;
     const entries = index - this.#chain.base.index;

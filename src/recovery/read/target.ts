@@ -15,17 +15,11 @@ export function pointText({ revision, unixMs }: { revision: number; unixMs: numb
   return `revision ${revision} (${new Date(unixMs).toISOString()})`;
 }
 
-/** The warning for a time at which the cluster had a revision in this range; none if that is one revision. */
-export function absenceWarnings(
-  target: Target,
-  revision: number,
-  latestRevision: number,
-  flag = "--to",
-): string[] {
-  if (latestRevision <= revision) return [];
-  return [
+/** Says that a time can mean each revision of a range. */
+export function absenceText(target: Target, lowest: number, latest: number, flag = "--to"): string {
+  return (
     `the member that recorded the times was stopped, paused or behind at ${targetText(target)}, so that ` +
-      `time lies between revision ${revision} and revision ${latestRevision}. This command uses revision ` +
-      `${revision}, which may lack writes; to use a later one, set ${flag} to that revision`,
-  ];
+    `time lies between revision ${lowest} and revision ${latest}; set ${flag} to a revision instead. ` +
+    `To list them, run etcdx ctl history --prefix with --since ${lowest} --until ${latest}`
+  );
 }

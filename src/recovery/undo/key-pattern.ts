@@ -38,6 +38,18 @@ export class KeyPattern {
     }
     return tokens.slice(next).every((token) => token === ANY_BYTES);
   }
+
+  /** Whether some key that begins with a text matches. */
+  canMatchUnder(prefix: string): boolean {
+    const start = binaryString(encodeText(prefix));
+    let at = 0;
+    for (const token of this.#tokens) {
+      if (token === ANY_BYTES || at >= start.length) return true;
+      if (token === ANY_CHARACTER) at = characterEnd(start, at);
+      else if (token !== start.charCodeAt(at++)) return false;
+    }
+    return at >= start.length;
+  }
 }
 
 /** The printable pattern that matches only this key, which is a binary string. */

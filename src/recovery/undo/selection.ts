@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { shellWord } from "../../base/shell-word.ts";
-import { badArguments } from "../../cli/failures/exit-code.ts";
-import type { FlagValues } from "../../cli/flags/flag.ts";
 import { KeyPattern } from "./key-pattern.ts";
 import { scopeOf } from "./object-key.ts";
 
-const NAMESPACE = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
+type Flag = "match" | "namespace" | "exclude";
 
 /** One value of a flag. */
 interface Condition {
-  readonly flag: string;
+  readonly flag: Flag;
   readonly text: string;
   readonly holds: (name: string) => boolean;
   isUsed: boolean;
@@ -22,14 +19,9 @@ export class Selection {
   readonly #namespaces: readonly Condition[];
   readonly #excludes: readonly Condition[];
 
-  constructor(values: FlagValues) {
-    const conditions = (flag: string, of: (text: string) => Condition["holds"]): Condition[] => {
-      const texts = values.list(flag);
-      // An unset shell variable must not select all keys.
-      if (values.changed(flag) && (texts.length === 0 || texts.includes("")))
-        throw badArguments(`--${flag} is empty`);
-      return texts.map((text) => ({ flag, text, holds: of(text), isUsed: false }));
-    };
+  constructor(given: Partial<Record<Flag, readonly string[]>> = {}) {
+    const conditions = (flag: Flag, of: (text: string) => Condition["holds"]): Condition[] =>
+      (given[flag] ?? []).map((text) => ({ flag, text, holds: of(text), isUsed: false }));
     this.#matches = conditions("match", matching);
     this.#namespaces = conditions("namespace", inNamespace);
     this.#excludes = conditions("exclude", matching);
@@ -54,17 +46,9 @@ export class Selection {
     return isOfKubernetes && scopeOf(name)?.kind === "cluster-wide";
   }
 
-  /** For each value that has applied to no key so far, and so may be mistyped. */
-  warnings({ isOnlyReading = false } = {}): string[] {
-    // A command that only reads needs no warning for an unused `--exclude`: its output shows the
-    // keys that were not excluded.
-    return this.#all
-      .filter(({ isUsed, flag }) => !isUsed && !(isOnlyReading && flag === "exclude"))
-      .map(({ flag, text }) => {
-        const rule =
-          flag === "namespace" ? "" : "; a pattern must match the whole key, and * is any text";
-        return `--${flag} ${shellWord(text)} applies to none of the changed keys${rule}`;
-      });
+  /** The values that have applied to no key so far, and so may be mistyped. */
+  get unused(): Pick<Condition, "flag" | "text">[] {
+    return this.#all.filter(({ isUsed }) => !isUsed);
   }
 
   get #all(): Condition[] {
@@ -86,10 +70,6 @@ function matching(text: string): Condition["holds"] {
 }
 
 function inNamespace(text: string): Condition["holds"] {
-  if (!NAMESPACE.test(text))
-    throw badArguments(
-      `--namespace ${shellWord(text)} is not the name of a Kubernetes namespace; --match takes patterns`,
-    );
   return (name) => {
     const scope = scopeOf(name);
     return scope?.kind === "namespaced" && scope.namespace === text;

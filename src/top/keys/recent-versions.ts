@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type Client, WATCH_BACKLOG_MAX } from "../../client/index.ts";
+import { OperatingError } from "../../base/operating-error.ts";
+import type { Client } from "../../client/index.ts";
 import { ClusterHistory } from "../../recovery/history/cluster-history.ts";
 import type { RevisionTimes } from "../../recovery/history/revision-times.ts";
 import { type KeyVersion, versionsAfter, withTimes } from "../../recovery/history/versions.ts";
@@ -12,8 +13,14 @@ const VERSIONS_MAX = 1000;
 const REVISIONS_AT_FIRST = 1000;
 /** The search for a folder's changes ends when it has found this many. */
 const CHANGES_ENOUGH = 100;
-/** The revisions that are watched at upstream etcd, with a margin for the writes until the watch starts. */
-const UPSTREAM_REVISIONS = WATCH_BACKLOG_MAX * 0.8;
+/** Of the revisions that may be watched, which leaves a margin for the writes until the watch starts. */
+const WATCHED_SHARE = 0.8;
+const NO_LONG_WATCH = {
+  notice: () => {},
+  doubt: (text: string) => {
+    throw new OperatingError(text);
+  },
+};
 
 /** A version without its value, which is read when it is chosen. */
 export interface Version extends Omit<KeyVersion, "value"> {
@@ -37,11 +44,19 @@ export async function recentVersions(reading: {
 }): Promise<RecentVersions> {
   const { client, times, range } = reading;
   const isEtcdx = () => times.areOfEtcdx();
-  const history = new ClusterHistory({ client, patienceMs: CALL_MS, isEtcdx, warn: () => {} });
+  const history = new ClusterHistory({
+    client,
+    patienceMs: CALL_MS,
+    isEtcdx,
+    reporter: NO_LONG_WATCH,
+  });
   const oldest = await history.oldest(range.key);
   const { current } = await history.read(range.key);
-  const isShort = await history.mayWatch(oldest, current + WATCH_BACKLOG_MAX - UPSTREAM_REVISIONS);
-  const floor = isShort ? oldest : current - UPSTREAM_REVISIONS;
+  const floor = Math.max(
+    oldest,
+    current - Math.floor((await history.watchLimit()) * WATCHED_SHARE),
+  );
+  const isShort = floor === oldest;
   const isFolder = range.rangeEnd.length > 0;
   for (let revisions = isFolder ? REVISIONS_AT_FIRST : Infinity; ; revisions *= 10) {
     const start = Math.max(current - revisions, floor);

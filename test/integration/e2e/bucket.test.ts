@@ -257,8 +257,8 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
       "--data-dir",
       join(copy, "no"),
     );
-    const next = [...stderr.matchAll(/--history (\S+)/g)][1]?.[1];
-    expect(await restored(...to, `--history=${next}`), s3.keys(URL).join("\n")).toBe("k=current");
+    const next = [...stderr.matchAll(/--timeline (\S+)/g)][1]?.[1];
+    expect(await restored(...to, `--timeline=${next}`), s3.keys(URL).join("\n")).toBe("k=current");
   });
 
   test("that rejects the read of a segment fails only the restores that need it", async () => {

@@ -31,11 +31,11 @@ async function timelinesIn(directory: string): Promise<string[]> {
 const restore = (...words: readonly string[]) =>
   snapshot("restore", ...words, "--data-dir", join(tempDir(), "data"));
 
-/** The values of `--history` that a rejected restore offers. */
+/** The values of `--timeline` that a rejected restore offers. */
 async function offered(...words: readonly string[]): Promise<string[]> {
   const { code, stderr } = await restore(...words);
   expect(code, stderr).toBe(1);
-  return [...stderr.matchAll(/^ {2}--history (\S+)/gm)].map(([, timeline = ""]) => timeline);
+  return [...stderr.matchAll(/^ {2}--timeline (\S+)/gm)].map(([, timeline = ""]) => timeline);
 }
 
 const valueAfter = async (...words: readonly string[]) => (await restored(...words)).values("k");
@@ -72,7 +72,7 @@ test("a restore replaces its source, exceeds its revisions, and is in doubt afte
   expect(await runOn(second, directory, 2, "restored")).toBe(BUMP + 4);
   const [old = "", next = ""] = await timelinesIn(directory);
   expect((await restore(...from, "--to=latest")).stderr).toMatch(
-    new RegExp(`Warning: using timeline ${next}.*\\n  --history ${old} .*, [1-9]\\d* backups?\\)`),
+    new RegExp(`Warning: using timeline ${next}.*\\n  --timeline ${old} .*, [1-9]\\d* backups?\\)`),
   );
   expect(await (await restored(...from, "--to=2")).etcd.put("k", "")).toBe(2 * BUMP + 3);
   expect((await restore(...from, "--to=2", `--bump-revision=${BUMP}`)).stderr).toContain(
@@ -86,9 +86,9 @@ test("a restore replaces its source, exceeds its revisions, and is in doubt afte
   await runOn(dataDir, directory, 2, "rolled back");
   for (const words of [[], ["--to=latest"], ["--to=0s"], ["--at=0s"]])
     expect(await offered(...from, ...words)).toEqual([old, next]);
-  expect(await offered(...from, "--history=typo")).toEqual([old, next]);
-  expect(await valueAfter(...from, "--to=latest", `--history=${old}`)).toBe("k=rolled back");
-  expect(await valueAfter(...from, "--to=latest", `--history=${next}`)).toBe("k=restored");
+  expect(await offered(...from, "--timeline=typo")).toEqual([old, next]);
+  expect(await valueAfter(...from, "--to=latest", `--timeline=${old}`)).toBe("k=rolled back");
+  expect(await valueAfter(...from, "--to=latest", `--timeline=${next}`)).toBe("k=restored");
 });
 
 test("a disk that was rolled back starts a timeline; without that, the replay stops at the fork", async () => {
@@ -103,7 +103,7 @@ test("a disk that was rolled back starts a timeline; without that, the replay st
   const from = ["--from", directory];
   for (const to of ["latest", "3"])
     expect(await offered(...from, `--to=${to}`)).toEqual([old, next]);
-  expect(await valueAfter(...from, "--to=3", `--history=${next}`)).toBe("k=current");
+  expect(await valueAfter(...from, "--to=3", `--timeline=${next}`)).toBe("k=current");
 
   // As an earlier release would have written it.
   for (const file of segmentsIn(directory))
@@ -111,7 +111,7 @@ test("a disk that was rolled back starts a timeline; without that, the replay st
   for (const name of globSync("*.db", { cwd: directory }).sort().slice(1))
     rmSync(join(directory, name));
   const branches = await offered(...from, "--to=latest");
-  const values = branches.map((branch) => valueAfter(...from, "--to=3", `--history=${branch}`));
+  const values = branches.map((branch) => valueAfter(...from, "--to=3", `--timeline=${branch}`));
   expect((await Promise.all(values)).sort()).toEqual(["k=abandoned 1", "k=current"]);
   expect(await valueAfter(...from, "--to=2")).toBe("k=common");
 });
@@ -130,7 +130,7 @@ test("an empty cluster with the same ID and a higher revision is not taken for t
   }
   const [old, next] = await offered("--from", uploaded, "--to=latest");
   expect(old?.split(".")[0]).toBe(next?.split(".")[0]);
-  expect(await valueAfter("--from", uploaded, "--to=latest", `--history=${old}`)).toBe("k=old");
+  expect(await valueAfter("--from", uploaded, "--to=latest", `--timeline=${old}`)).toBe("k=old");
 });
 
 test("the members of a cluster name one timeline, and a forced member another", async () => {
@@ -197,7 +197,7 @@ test("a time that a member's clock showed twice is rejected", async () => {
   );
 });
 
-test("undo reaches a mistake before a restore with --history, and warns of a time in a busy prefix", async () => {
+test("undo reaches a mistake before a restore with --timeline, and warns of a time in a busy prefix", async () => {
   const { etcd, ctl, directory, archived, stop } = await archivedMember();
   await etcd.put("/app/a", "1");
   await archived(await etcd.put("/app/b", "1"));
@@ -214,8 +214,8 @@ test("undo reaches a mistake before a restore with --history, and warns of a tim
   );
   await stop();
   const next = await restored("--from", directory, "--to=latest");
-  const timeline = /--history (\S+)/.exec((await next.ctl(...undo, "--to=4", "--yes")).stderr)?.[1];
-  const { code, stderr } = await next.ctl(...undo, "--to=4", "--yes", `--history=${timeline}`);
+  const timeline = /--timeline (\S+)/.exec((await next.ctl(...undo, "--to=4", "--yes")).stderr)?.[1];
+  const { code, stderr } = await next.ctl(...undo, "--to=4", "--yes", `--timeline=${timeline}`);
   expect([code, await next.values("/app/")], stderr).toEqual([0, "/app/a=1 /app/b=1 /app/good=1"]);
 });
 

@@ -158,7 +158,7 @@ test.each([
   // The same keys, revisions and versions as in the lost history.
   await write(member, "put /p/base x", "put /p/elsewhere 1", "put /p/base y", "put /other 1");
   const undo = `undo --prefix /p/ --to ${to} --from ${lost.directory} --yes`;
-  const timeline = /--history (\S+)/.exec((await run(member, undo)).stderr)?.[1];
+  const timeline = /--timeline (\S+)/.exec((await run(member, undo)).stderr)?.[1];
   let message = "";
   for (const until of ["", " --until latest", ` --until ${to + 1}`]) {
     const { code, stderr } = await run(member, `${undo} --timeline ${timeline}${until}`);
@@ -183,7 +183,7 @@ test("after a restore, --deleted keeps to an --until that is the archive's last 
   const member = await restored("--from", lost.directory, "--to=latest", "--mark-compacted");
   await write(member, "put /lock 2", "del /p/job");
   const undo = `undo --prefix /p/ --to ${to} --until ${to + 1} --deleted --from ${lost.directory} --yes`;
-  const timeline = /--history (\S+)/.exec((await run(member, undo)).stderr)?.[1];
+  const timeline = /--timeline (\S+)/.exec((await run(member, undo)).stderr)?.[1];
   const later = undo
     .replace(`--until ${to + 1}`, `--until ${to + 2}`)
     .replace("--yes", "--dry-run");
@@ -218,7 +218,7 @@ test.each([
   await write(member, first, "del /p/x", last, "del /lock");
   if (compacted > 0) await write(member, `compaction ${compacted}`);
   const undo = `undo --prefix /p/ --to ${to} --from ${lost.directory} --yes`;
-  const timeline = /--history (\S+)/.exec((await run(member, undo)).stderr)?.[1];
+  const timeline = /--timeline (\S+)/.exec((await run(member, undo)).stderr)?.[1];
   const { code, stderr } = await run(member, `${undo} --timeline ${timeline}`);
   expect([code, stderr]).toEqual([1, expect.stringContaining("have different histories")]);
   expect(stderr.includes("omit --from")).toBe(compacted === 0);

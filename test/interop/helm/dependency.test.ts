@@ -209,8 +209,8 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("as a dependency, the ch
   });
 
   test.each([
-    ["Restore from the bucket", /--history/],
-    ["Rehearse a restore", /--history|LoadBalancer|production/],
+    ["Restore from the bucket", /--timeline/],
+    ["Rehearse a restore", /--timeline|LoadBalancer|production/],
   ])(
     "leaves out what the procedure %j must not take from saved values",
     async (title, unwanted) => {

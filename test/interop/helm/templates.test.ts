@@ -150,7 +150,7 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     for (const { volumeMounts, envFrom } of [spec.initContainers[0], spec.containers[0]]) {
       expect([volumeMounts.at(-1), envFrom]).toEqual([added.extraVolumeMounts[0], added.envFrom]);
     }
-    const flags = ["--from=s3://a/b", "--to=1000008012", "--history=c"];
+    const flags = ["--from=s3://a/b", "--to=1000008012", "--timeline=c"];
     expect(spec.initContainers[0].command.slice(-3)).toEqual(flags);
     const accounts = of("ServiceAccount").map((account) => account.metadata.annotations);
     expect(accounts).toEqual([added.serviceAccount.annotations, undefined]);

@@ -122,7 +122,7 @@ export class Successor {
       ...[`--from=${this.#given.archiver.backups}`, `--endpoints=${this.#server.endpoint}`],
       ...["--yes", "--command-timeout=30s"],
     ]);
-    const [, offered] = /but this is cluster.*?--history (\S+)/s.exec(result.stderr) ?? [];
+    const [, offered] = /but this is cluster.*?--timeline (\S+)/s.exec(result.stderr) ?? [];
     if (offered === undefined || this.#timeline.length > 0) return result;
     this.#timeline = [`--timeline=${offered}`];
     return this.#run(target, flags);

@@ -99,7 +99,7 @@ export class Forks {
   async #untilRestorable({ dataDir, values, lastRevision }: Life): Promise<void> {
     let found = "";
     for (const endMs = performance.now() + UPLOAD_MS_MAX; performance.now() < endMs; ) {
-      const result = await this.#restore("--to=latest", `--history=${timelineOf(dataDir)}`);
+      const result = await this.#restore("--to=latest", `--timeline=${timelineOf(dataDir)}`);
       if (result.value === values.get(lastRevision)) return;
       found = result.value ?? result.stderr;
     }
@@ -108,7 +108,7 @@ export class Forks {
 
   async #restored(): Promise<string> {
     const dataDir = join(this.#directory, "restored-cluster");
-    const timeline = `--history=${timelineOf(this.#lives.at(-1)?.dataDir ?? "")}`;
+    const timeline = `--timeline=${timelineOf(this.#lives.at(-1)?.dataDir ?? "")}`;
     const { isDone, stderr } = await restore(
       dataDir,
       `--from=${BUCKET_URL}`,
@@ -127,7 +127,7 @@ export class Forks {
     return { ...result, value };
   }
 
-  /** Without `--history`, a target must mean the cluster that ran last, or only one state. */
+  /** Without `--timeline`, a target must mean the cluster that ran last, or only one state. */
   async #check(): Promise<void> {
     const { values, lastRevision } = this.#lives.at(-1) as Life;
     const revision = lastRevision - this.#random.intBelow(values.size);

@@ -32,14 +32,14 @@ export function onlyTimeline(directory: string): string {
   throw new Violation(`the cluster's segments have the timelines ${[...timelines].join(", ")}`);
 }
 
-/** Runs `snapshot restore`; `offered` has the values of `--history` in its error. */
+/** Runs `snapshot restore`; `offered` has the values of `--timeline` in its error. */
 export function restore(dataDir: string, ...flags: readonly string[]) {
   const [node = "", program = ""] = etcdxCommand().words;
   const words = [program, "util", "snapshot", "restore", `--data-dir=${dataDir}`, ...flags];
   rmSync(dataDir, { recursive: true, force: true });
   return new Promise<{ isDone: boolean; stderr: string; offered: string[] }>((resolve) =>
     execFile(node, words, (error, _, stderr) => {
-      const lines = error === null ? [] : [...stderr.matchAll(/^ {2}--history (\S+)/gm)];
+      const lines = error === null ? [] : [...stderr.matchAll(/^ {2}--timeline (\S+)/gm)];
       resolve({ isDone: error === null, stderr, offered: lines.map(([, id = ""]) => id) });
     }),
   );
@@ -77,7 +77,7 @@ export async function checkRestores(
     let result = await restore(scratch, ...flags);
     if (result.offered.includes(backups.timeline)) {
       doubts++;
-      result = await restore(scratch, ...flags, `--history=${backups.timeline}`);
+      result = await restore(scratch, ...flags, `--timeline=${backups.timeline}`);
     }
     const { isDone, stderr } = result;
     if (isDone) await checkState(scratch, revision, log);
@@ -86,7 +86,7 @@ export async function checkRestores(
     else throw new Violation(`revision ${revision} was not restored: ${stderr}`);
   }
   if (gaps === count) throw new Violation("no revision was restored");
-  return `${backups.from}: ${count - gaps} restored revisions equal the recorded state; ${gaps} are in a gap; ${doubts} needed --history`;
+  return `${backups.from}: ${count - gaps} restored revisions equal the recorded state; ${gaps} are in a gap; ${doubts} needed --timeline`;
 }
 
 async function checkState(dataDir: string, revision: number, log: EventLog): Promise<void> {

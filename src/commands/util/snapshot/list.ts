@@ -31,10 +31,10 @@ export const list = command({
   isOwn: true,
   summary: "Lists the backups in a directory or bucket with their timeline, revision and hash",
   description: `Lists the backups that --backup-dir saved in a directory, or that were uploaded to an
-s3:// URL, the newest first. The table shows the timeline of each, which begins with its cluster ID.
+s3:// URL, the newest first. The timeline of each begins with its cluster ID.
 
 The state is ok, upload pending, superseded (an earlier timeline with the same cluster ID), no record
-(saved by an earlier release, or copied), truncated or unreadable. snapshot status verifies a file.
+(such as a copy), truncated or unreadable. snapshot status verifies a file.
 
 With an archive, every point from a backup to the one in the last column can be restored, provided
 that the segments are intact. For the files of etcdx backup, standard error also has the end and the
@@ -61,7 +61,7 @@ async function run(call: Call): Promise<number> {
   const catalog = await readCatalog(new NodeDisk(), directory);
   const backups = listed(catalog);
   if (backups.length === 0) terminal.error(`Warning: ${directory} has no backups\n`);
-  const [rows, objects] = [backups.map((each) => cellsOf(each, format)), backups.map(objectOf)];
+  const [rows, objects] = [backups.map(cellsOf), backups.map(objectOf)];
   if (format === "simple") terminal.out(rows.map((row) => `${row.join(", ")}\n`).join(""));
   else if (format === "table") terminal.out(drawTable({ titles: TITLES, rows }));
   else if (format === "json") terminal.out(`${JSON.stringify(objects)}\n`);
@@ -114,16 +114,14 @@ function stateOf(backup: Listed): string {
   return record.isUploadPending ? "upload pending" : "ok";
 }
 
-/** Scripts read the simple format, so only the table shows the whole timeline ID. */
-function cellsOf(backup: Listed, format: string): string[] {
+function cellsOf(backup: Listed): string[] {
   const { path, unixMs = 0, window, revision, bytes, sha256 } = backup;
-  const cluster = (format === "table" ? backup.timeline : clusterText(backup)) ?? "-";
   const hash = sha256.slice(0, HASH_DIGITS) || "-";
   const when = [utcText(unixMs), ageText(unixMs)];
   return [
     path,
     ...when,
-    cluster,
+    backup.timeline ?? "-",
     String(revision ?? "-"),
     siBytes(bytes),
     hash,
@@ -140,7 +138,6 @@ function objectOf(backup: Listed) {
     saved: utcText(unixMs),
     clusterId,
     timeline: backup.timeline ?? null,
-    history: backup.timeline ?? null,
     revision,
     bytes,
     sha256,

@@ -10,7 +10,7 @@ import type { FlagValues } from "../../../cli/flags/flag.ts";
 import { boolFlag, textFlag, uintFlag } from "../../../cli/flags/flag.ts";
 import { backupTimeFlag } from "../../../cli/flags/key-flags.ts";
 import { agoMs } from "../../../cli/flags/point-in-time.ts";
-import { identityFlag, recoveryTarget, timelineFlags } from "../../../cli/flags/recovery-flags.ts";
+import { identityFlag, recoveryTarget, timelineFlag } from "../../../cli/flags/recovery-flags.ts";
 import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { type ChosenBackup, chosenBackup } from "../../../cli/util/chosen-backup.ts";
@@ -94,7 +94,7 @@ That file has the bumped revision, marked as compacted, so its restore needs no 
       "with --from, replay the archive to a revision, a time such as 2027-01-31T23:59, or latest",
     ),
     output: textFlag("with --to, write this snapshot file instead of a data directory"),
-    ...timelineFlags,
+    timeline: timelineFlag,
     identity: identityFlag,
     "bump-revision": uintFlag(
       "increase the revision by this amount, so that clients that saw later revisions get a " +

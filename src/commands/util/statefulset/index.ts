@@ -5,7 +5,7 @@ import { errorText } from "../../../base/error-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { boolFlag, textFlag, uintFlag } from "../../../cli/flags/flag.ts";
-import { identityFlag, timelineFlags } from "../../../cli/flags/recovery-flags.ts";
+import { identityFlag, timelineFlag } from "../../../cli/flags/recovery-flags.ts";
 import { UtilGroup } from "../../../cli/help/command-groups.ts";
 import { REVISIONS_AHEAD } from "../../../offline/restore.ts";
 
@@ -54,7 +54,7 @@ export const statefulSetPrepare = command({
     snapshot: textFlag("create the cluster from this snapshot; waits until the file exists"),
     from: textFlag("create the cluster from the backups in this directory or s3:// URL"),
     to: textFlag("with --from, replay the archive to a revision, a time, or latest"),
-    ...timelineFlags,
+    timeline: timelineFlag,
     identity: identityFlag,
     "bump-revision": uintFlag(
       "increase the snapshot's revision by this amount",

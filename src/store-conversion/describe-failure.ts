@@ -5,6 +5,7 @@ import { DiskError } from "../base/contracts/disk.ts";
 import { errorText } from "../base/error-text.ts";
 import { OperatingError } from "../base/operating-error.ts";
 import { systemText } from "../base/system-error.ts";
+import { BackendError, CorruptionError } from "../core/backend/index.ts";
 import { BoltError } from "../core/bolt/index.ts";
 import { EtcdDbError } from "../core/etcd-db/index.ts";
 import { WalError } from "../core/wal/index.ts";
@@ -63,4 +64,27 @@ function spell(path: string, spelling: Spelling): string {
     if (path.startsWith(`${whole}.unfinished`)) return given + path.slice(whole.length);
   }
   return path;
+}
+
+/** The end of work in another thread, where an error loses its class. */
+export type Outcome<T> =
+  | { readonly kind: "done"; readonly result: T }
+  /** With a message for the user. */
+  | { readonly kind: "rejected"; readonly message: string };
+
+export async function outcomeOf<T>(
+  spelling: Spelling,
+  work: () => Promise<T>,
+): Promise<Outcome<T>> {
+  try {
+    return { kind: "done", result: await work() };
+  } catch (cause) {
+    const failure = describeFailure(cause, spelling);
+    const isForUser =
+      failure instanceof OperatingError ||
+      failure instanceof BackendError ||
+      failure instanceof CorruptionError;
+    if (isForUser) return { kind: "rejected", message: failure.message };
+    throw failure;
+  }
 }

@@ -6,11 +6,11 @@ import { compareBytes, copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { ReportProgress } from "../../store-conversion/progress.ts";
-import { latestRevisionAt } from "./absence.ts";
-import type { ArchiveSource } from "./choose-timeline.ts";
-import type { KeyEvent } from "./key-event.ts";
-import { openReplay, type Replay, type Replayed, type TakeEvent } from "./replay-archive.ts";
-import type { Target } from "./target.ts";
+import { latestRevisionAt } from "../read/absence.ts";
+import type { ArchiveSource } from "../read/choose-timeline.ts";
+import type { KeyEvent } from "../read/key-event.ts";
+import { openReplay, type Replay, type Replayed, type TakeEvent } from "../read/replay-archive.ts";
+import type { Target } from "../read/target.ts";
 
 const PAGE = { rows: 10_000, pairs: 2000, bytes: 2 << 20 };
 const NO_END = Uint8Array.of(0);
