@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { readFileSync } from "node:fs";
 import { goQuote } from "../base/go-quote.ts";
+import { readLimitedFile } from "../base/limited-file.ts";
 import { systemErrorText } from "../base/system-error.ts";
 import {
   type AttemptFailure,
@@ -286,7 +286,7 @@ function refuseTls(problem: string | undefined): void {
 
 function readPem(path: string): Uint8Array {
   try {
-    return readFileSync(path);
+    return readLimitedFile(path);
   } catch (error) {
     const reason = systemErrorText(error);
     throw new CommandFailure(ExitCode.badArguments, `open ${path}: ${reason}`, { cause: error });

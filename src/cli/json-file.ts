@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { readFileSync } from "node:fs";
 import { errorText } from "../base/error-text.ts";
+import { readLimitedFile } from "../base/limited-file.ts";
 import { systemErrorText } from "../base/system-error.ts";
 import { fileText } from "../base/text-encoding.ts";
 
 /** A text file as editors save it: UTF-8, or with a byte order mark also UTF-16. */
 export function readTextFile(path: string): string {
   try {
-    return fileText(readFileSync(path));
+    return fileText(readLimitedFile(path));
   } catch (cause) {
     throw new Error(`open ${path}: ${systemErrorText(cause)}`, { cause });
   }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { encodeText } from "../base/byte-text.ts";
 import { goQuote } from "../base/go-quote.ts";
 import { OperatingError } from "../base/operating-error.ts";
+import { printableLines } from "../base/terminal-text.ts";
 import type { Command, Program } from "./command.ts";
 import { allFlags, findCommand, firstWord, suggestions } from "./command-tree.ts";
 import { CommandReporter } from "./failures/command-reporter.ts";
@@ -9,6 +11,7 @@ import { CommandFailure, ExitCode } from "./failures/exit-code.ts";
 import { UsageFailure } from "./failures/usage-failure.ts";
 import { flagHint } from "./flags/described-flags.ts";
 import { parseFlags } from "./flags/flag-parser.ts";
+import { rejectIgnoredInput } from "./flags/ignored-input.ts";
 import { helpOf, usageText } from "./help/help.ts";
 import { intendedCommands } from "./help/intended-commands.ts";
 import { inColour } from "./terminal/colour.ts";
@@ -62,7 +65,10 @@ export async function runProgram(
   const { run } = command;
   const reporter = new CommandReporter(terminal, values);
   const call = { values, positional, countAtDash, words, program, reporter, ...surroundings };
-  return runAction(program, command, surroundings, async () => reporter.exitCode(await run(call)));
+  return runAction(program, command, surroundings, async () => {
+    if (program.isExact !== true) rejectIgnoredInput(command, call);
+    return reporter.exitCode(await run(call));
+  });
 }
 
 async function runAction(
@@ -82,7 +88,9 @@ async function runAction(
       return misused(program, command, error.message, surroundings);
     }
     if (error.message !== "") {
-      terminal.error(`${errorWord(program, surroundings)} ${error.message}\n`);
+      // A message may repeat an argument, or a name from a file or a server.
+      const text = program.isExact ? error.message : printableLines(encodeText(error.message));
+      terminal.error(`${errorWord(program, surroundings)} ${text}\n`);
     }
     if (isPersonHelped(program, terminal)) {
       (await import("./failures/advice.ts")).tellAdviceOn(terminal, error);

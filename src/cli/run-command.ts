@@ -8,6 +8,9 @@ import { type ByteText, encodeText } from "../base/byte-text.ts";
 import { goQuote } from "../base/go-quote.ts";
 import { errorCode, systemErrorText } from "../base/system-error.ts";
 
+/** The time that a command has to end after SIGTERM. */
+const TERMINATION_MS = 5000;
+
 // Go's names for them.
 const signalTexts: Readonly<Partial<Record<NodeJS.Signals, string>>> = {
   SIGHUP: "hangup",
@@ -35,10 +38,14 @@ export interface CommandEnd {
   readonly exitCode: number | undefined;
 }
 
-/** Runs a user's command with our output and without input, and waits for its end. */
+/**
+ * Runs a user's command with our output and without input, and waits for its end.
+ * @param stopped when this resolves, the command is terminated
+ */
 export async function runCommand(
   command: readonly ByteText[],
   env: NodeJS.ProcessEnv,
+  stopped?: Promise<unknown>,
 ): Promise<CommandEnd> {
   const [name = "", ...words] = command.map((word) => Buffer.from(encodeText(word)).toString());
   const isWindows = process.platform === "win32";
@@ -55,6 +62,10 @@ export async function runCommand(
       argv0: name,
       stdio: ["ignore", "inherit", "inherit"],
       env,
+    });
+    void stopped?.then(() => {
+      child.kill("SIGTERM");
+      setTimeout(() => child.kill("SIGKILL"), TERMINATION_MS).unref();
     });
     await once(child, "exit");
     return endOf(child);

@@ -97,7 +97,7 @@ const rows: readonly Row[] = [
   [
     /database space exceeded/,
     "the database has reached its quota",
-    "delete unneeded keys, then run `compaction --physical` and `alarm disarm` (members of Go " +
+    "delete unneeded keys, then run `compaction --physical latest` and `alarm disarm` (members of Go " +
       "etcd need a `defrag` before that); or raise --quota-backend-bytes",
   ],
   [

@@ -8,6 +8,7 @@ import { inContext } from "../cli/contexts/suggested-commands.ts";
 import { dataTextOf, pollingFlags } from "../cli/ctl/polling.ts";
 import { badArguments, CommandFailure } from "../cli/failures/exit-code.ts";
 import { boolFlag, textFlag } from "../cli/flags/flag.ts";
+import { rejectDash } from "../cli/flags/ignored-input.ts";
 import { CtlGroup } from "../cli/help/command-groups.ts";
 import { largestPrefixes } from "../cli/keys/largest-prefixes.ts";
 import { withKeys } from "../cli/keys/open-keys.ts";
@@ -50,6 +51,7 @@ export const doctor = command({
 });
 
 async function run(call: Call): Promise<number> {
+  for (const name of ["bundle", "html"]) rejectDash(call.values.text(name), `--${name}`);
   const { values, terminal } = call;
   if (call.positional.length > 0)
     throw badArguments("doctor takes no arguments: --endpoints names members");

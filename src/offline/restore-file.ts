@@ -32,6 +32,7 @@ export async function restoreToFile(
     directory = mkdtempSync(`${path}.unfinished-`);
     const target = join(directory, "snapshot.db");
     await buildInWorker({ kind: "snapshot", spelling, ...request, directory, target }, hooks);
+    hooks.confirm?.();
     disk.rename(target, path);
     disk.syncDirectory(dirname(path));
   } catch (cause) {

@@ -15,6 +15,7 @@ import { dataPaths, type InitialMember } from "../member/index.ts";
 import { createHostLookup } from "../platform/host-lookup.ts";
 import { isEncryptedFile } from "../recovery/files/index.ts";
 import type { ArchiveSource } from "../recovery/read/choose-timeline.ts";
+import { needsCopy } from "../recovery/read/decryption.ts";
 import { checkHash, MISSING_HASH } from "../store-conversion/check-hash.ts";
 import { describeFailure, type Spelling } from "../store-conversion/describe-failure.ts";
 import { StoppedError } from "../store-conversion/work-thread.ts";
@@ -52,8 +53,8 @@ export interface RestoreRequest {
   readonly plan?: Plan;
   /** The archive to replay; `snapshot` is then its location. */
   readonly archive?: Omit<ArchiveSource, "identities"> | undefined;
-  /** Private keys of age, for encrypted files. */
-  readonly identities?: readonly string[];
+  /** Private keys of age. Undefined to read no compressed file either, as etcdutl does. */
+  readonly identities?: readonly string[] | undefined;
   /**
    * The oldest etcd that must be able to start with a directory restored from a store; 3.7 by
    * default.
@@ -163,6 +164,7 @@ export async function restoreSnapshot(
     const whole = { ...job, ...cluster, ...history };
     if (isHashedConcurrently) await buildHashed(disk, build, whole, hooks);
     else await build(whole, hooks);
+    hooks.confirm?.();
     place(target, log);
   } catch (cause) {
     if (cause instanceof StoppedError) throw cause;
@@ -217,6 +219,7 @@ async function sourceOf(disk: Disk, snapshot: string, request: RestoreRequest) {
     return { ...plain, snapshot: store, isStore: true };
   }
   refuseReplacedDatabase(disk, snapshot, request.snapshot);
+  if (request.identities !== undefined && needsCopy(disk, snapshot)) return copied;
   const file = disk.open(snapshot, "read");
   try {
     rejectEncoded(file, request.snapshot);

@@ -44,7 +44,7 @@ const SECTIONS: readonly (readonly [string, readonly string[]])[] = [
     "ALARM NOSPACE: a member has reached its quota, and all writes are rejected",
     [
       "1. delete what you do not need:  etcdx ctl du shows the largest folders",
-      "2. drop the history:             etcdx ctl compaction --physical",
+      "2. drop the history:             etcdx ctl compaction --physical latest",
       "With --space-monitor, the alarm clears once 10% is free. Upstream etcd needs",
       "etcdx ctl defrag --cluster, and then etcdx ctl alarm disarm.",
       "Or restart the members with a larger --quota-backend-bytes.",

@@ -113,8 +113,10 @@ restore:
   from: ""
   # With "from": a revision, or a time such as 2027-01-31T23:59:00Z. Defaults to the latest state.
   to: ""
-  # With "from": the history, if the restore lists several.
+  # With "from": the timeline, if the restore lists several.
   history: ""
+  # Restores in spite of the doubts that the init container has logged.
+  force: false
   # A Secret with the private key of encrypted backups in the key "key".
   identitySecret: ""
   bumpRevision: 1000000000

@@ -50,14 +50,6 @@ test.each([
   ["--endpoints x:1", { ETCDCTL_CONTEXT: "test" }, "@x:1", undefined, /^$/],
   ["--endpoints x:1", {}, "@x:1", undefined, /^$/],
   ["", OTHER, "eve:e@other:1", undefined, /prod is not used, because ETCDCTL_ENDPOINTS/],
-  [
-    "--user u:v",
-    {},
-    "u:v@127.0.0.1:2379",
-    undefined,
-    /because --user is set; .* to 127.0.0.1:2379/,
-  ],
-  ["--client-config=", {}, "@127.0.0.1:2379", undefined, /prod is not used/],
   ["--context test", { ETCDCTL_PASSWORD: "q" }, "tom:q@t:1", "test", /^$/],
   ["--context test", { ...OTHER, ETCDCTL_PASSWORD: "q" }, "tom:typed@t:1", "test", /^Password/],
   ["", { ETCDCTL_PASSWORD: "q" }, "ann:p@a:1,b:1", "prod", /^$/],
@@ -69,6 +61,8 @@ test.each([
 test.each([
   ["--context prod --endpoints x:1", {}, /can only choose among its endpoints/],
   ["--context prod --user u:v", {}, /--user cannot change it/],
+  ["--user u:v", {}, /because --user is set, and nothing else names a cluster/],
+  ["", { ETCDCTL_USER: "u:v" }, /because ETCDCTL_USER is set, and nothing else/],
   ["--context=", {}, /invalid context name ""/],
   ["--context ../prod", {}, /invalid context name/],
   ["--context dev", {}, /no context is called dev; the contexts: prod, test/],
@@ -98,20 +92,24 @@ test.each(["utf8", "utf16le"] as const)("the current context may be saved in %s"
   expect(store.current()).toBe("test");
 });
 
-test("an empty --client-config turns off the variable's file", async () => {
-  store.use(undefined);
-  const variables = { ETCDCTL_CLIENT_CONFIG: store.fileOf("prod") };
-  expect(await connection("--client-config=", variables)).toMatchObject({ to: "@127.0.0.1:2379" });
+test("a client file without endpoints does not replace a context by localhost", async () => {
+  store.save("login", new Map([["user", "u:v"]]));
+  const flag = `--client-config ${store.fileOf("login")}`;
+  await expect(connection(flag, { ETCDCTL_CONTEXT: "test" })).rejects.toThrow("add --endpoints");
+});
+
+test("a context that could not be read again is not saved", () => {
+  expect(() => store.save("prod", new Map([["endpoints", ","]]))).toThrow("must be a list");
+  expect(store.read("prod").get("endpoints")).toBe("a:1,b:1");
 });
 
 test("a client file and the variables of another cluster do not exchange logins", async () => {
   const file = store.fileOf("prod");
   const named = { ETCDCTL_CLIENT_CONFIG: file };
   store.use(undefined);
-  expect(await connection("", { ...named, ETCDCTL_ENDPOINTS: "other:1" })).toMatchObject({
-    to: "@other:1",
-    told: expect.stringContaining("ETCDCTL_ENDPOINTS sends this command to other:1"),
-  });
+  await expect(connection("", { ...named, ETCDCTL_ENDPOINTS: "other:1" })).rejects.toThrow(
+    "ETCDCTL_ENDPOINTS names other:1, which is not the cluster of",
+  );
   const same = await connection("", { ...named, ETCDCTL_ENDPOINTS: "http://b:1" });
   expect(same).toMatchObject({ to: "ann:p@http://b:1", told: "" });
   store.save("bare", new Map([["endpoints", "a:1"]]));

@@ -14,7 +14,6 @@ import {
   CLIENT_CONFIG,
   CONTEXT,
   KEYS,
-  LOGIN,
   readSettings,
   type Settings,
   TIMEOUTS,
@@ -48,7 +47,7 @@ export function applyConnection(
 ): string | undefined {
   const { values, environment } = call;
   const hasFiles = values.flag(CONTEXT) !== undefined;
-  const context = hasFiles ? chooseContext(call, mayUseCurrent) : undefined;
+  const { context, bypassed } = hasFiles ? chooseContext(call, mayUseCurrent) : {};
   const path = values.changed(CLIENT_CONFIG)
     ? values.ownText(CLIENT_CONFIG)
     : environment[variableName(CLIENT_CONFIG)];
@@ -57,7 +56,13 @@ export function applyConnection(
     applyContext(call, context);
   } else if (hasFiles && path) applyClientFile(call, path, applyVariables);
   else applyVariables(environment);
-  return context;
+  if (bypassed === undefined) return context;
+  if (!values.changed("endpoints") && !values.changed("discovery-srv"))
+    throw badArguments(
+      `${bypassed.text}, and nothing else names a cluster. To use the context, remove that setting; for another cluster, add --endpoints`,
+    );
+  if (!bypassed.isOnCommandLine) call.reporter.notice(bypassed.text);
+  return undefined;
 }
 
 /** The variables that describe a connection and are set. */
@@ -70,31 +75,49 @@ export function withoutConnection(environment: Environment): Environment {
   return Object.fromEntries(Object.entries(environment).filter(([name]) => !names.includes(name)));
 }
 
-/** Whether a flag says which cluster is meant. An unset shell variable gives an empty path. */
-function namesCluster({ values }: Call): boolean {
-  return TARGETS.some((name) => values.changed(name) && values.get(name) !== "");
+/** The variables for a program that a command runs, so that it reaches the cluster of `--context` too. */
+export function programEnvironment({ values, environment }: Call): Environment {
+  if (!values.changed(CONTEXT)) return environment;
+  const password = contextPassword(environment);
+  return {
+    ...withoutConnection(environment),
+    [variableName(CONTEXT)]: values.text(CONTEXT),
+    ...(password && { [PASSWORD_VARIABLE]: password }),
+  };
 }
 
-function chooseContext(call: Call, mayUseCurrent: boolean): string | undefined {
-  const { values, environment } = call;
-  if (values.changed(CONTEXT)) return values.text(CONTEXT);
-  if (!mayUseCurrent || namesCluster(call)) return undefined;
+/** Beside another connection variable, the password may be that of another cluster. */
+function contextPassword(environment: Environment): string | undefined {
+  return connectionVariables(environment).length === 1 ? environment[PASSWORD_VARIABLE] : undefined;
+}
+
+interface ContextChoice {
+  readonly context?: string | undefined;
+  /** Set if a selected context is not used. The default endpoint must not take its place. */
+  readonly bypassed?: { readonly text: string; readonly isOnCommandLine: boolean };
+}
+
+function chooseContext({ values, environment }: Call, mayUseCurrent: boolean): ContextChoice {
+  if (values.changed(CONTEXT)) return { context: values.text(CONTEXT) };
+  const hasTarget = (name: string): boolean => values.changed(name) && values.get(name) !== "";
+  if (!mayUseCurrent || hasTarget("endpoints") || hasTarget("discovery-srv")) return {};
+  const isOnCommandLine = values.changed(CLIENT_CONFIG);
   const variable = connectionVariables(environment).find((name) => name !== PASSWORD_VARIABLE);
   const named = environment[variableName(CONTEXT)];
-  if (named && variable !== undefined) {
+  if (named && variable !== undefined && !isOnCommandLine) {
     const both = `${variableName(CONTEXT)} and ${variable} are both set`;
     throw badArguments(`${both}: unset one of them, or choose with --context`);
   }
-  if (named) return named;
-  const current = new ContextStore(environment).current();
+  if (named && !isOnCommandLine) return { context: named };
+  const store = new ContextStore(environment);
+  // A damaged file of the current context must not hinder a command that names its cluster.
+  const context = named || (isOnCommandLine ? store.currentIfIntact() : store.current());
   // A password alone is that of the context's user.
   const flag = CONNECTION_FLAGS.find((name) => name !== "password" && values.changed(name));
   const other = flag === undefined ? variable : `--${flag}`;
-  if (current === undefined || other === undefined) return current;
-  const isLocal = !TARGETS.some((name) => environment[variableName(name)]);
-  const to = isLocal ? "; this command connects to 127.0.0.1:2379" : "";
-  warn(call, `the current context ${current} is not used, because ${other} is set${to}`);
-  return undefined;
+  if (context === undefined || other === undefined) return { context };
+  const text = `the ${named ? "" : "current "}context ${context} is not used, because ${other} is set`;
+  return { bypassed: { text, isOnCommandLine } };
 }
 
 function applyContext(call: Call, name: string): void {
@@ -114,9 +137,10 @@ function applyContext(call: Call, name: string): void {
     throw badArguments(`the context ${name} is used whole, and --${other} ${rule}`);
   }
   if (settings.has("password") && process.platform !== "win32" && statSync(path).mode & 0o044)
-    warn(call, `other users can read the password in ${escapeForTerminal(path)}: use chmod 600`);
-  // Beside another connection variable, the password may be that of another cluster.
-  const password = connectionVariables(environment).length === 1 && environment[PASSWORD_VARIABLE];
+    call.reporter.notice(
+      `other users can read the password in ${escapeForTerminal(path)}: use chmod 600`,
+    );
+  const password = contextPassword(environment);
   const lacksPassword = !settings.has("password") && /^[^:]+$/.test(settings.get("user") ?? "");
   const more = password && lacksPassword ? [["password", password] as const] : [];
   applySettings(values, new Map([...settings, ...more]), path);
@@ -134,12 +158,14 @@ function applyClientFile(call: Call, path: string, applyVariables: ApplyVariable
     const overridden = ["endpoints", CLIENT_CONFIG, ...settings.keys()].map(variableName);
     const lost = connectionVariables(environment).filter((name) => !overridden.includes(name));
     if (lost.length > 0)
-      warn(call, `ignoring ${lost.join(", ")}: ${foreign} names another cluster than ${file}`);
+      call.reporter.notice(
+        `ignoring ${lost.join(", ")}: ${foreign} names another cluster than ${file}`,
+      );
   } else if (foreign !== undefined) {
     const to = escapeForTerminal(environment[foreign] ?? "");
-    const login = settings.has("user") ? ", and without that file's user and password" : "";
-    warn(call, `${foreign} sends this command to ${to}, not to the cluster of ${file}${login}`);
-    for (const name of LOGIN) settings.delete(name);
+    throw badArguments(
+      `${foreign} names ${to}, which is not the cluster of ${file}: unset one of the variables, or choose with --endpoints or --${CLIENT_CONFIG}`,
+    );
   }
   if (isFileFirst) applySettings(values, settings, path);
   applyVariables(variables);
@@ -166,8 +192,4 @@ function addresses(list = ""): string[] {
     .map((endpoint) => parseEndpoint(endpoint.trim()).address.toLowerCase())
     .map((address) => address.replace(/^localhost:/, "127.0.0.1:"))
     .filter((address) => address !== "");
-}
-
-function warn({ terminal }: Call, text: string): void {
-  terminal.error(`Warning: ${text}\n`);
 }

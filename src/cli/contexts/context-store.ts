@@ -21,7 +21,7 @@ import { goQuote } from "../../base/go-quote.ts";
 import { syncPath } from "../../base/sync-path.ts";
 import { systemErrorText } from "../../base/system-error.ts";
 import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
-import { readSettings, type Settings, settingsObject } from "../flags/client-config.ts";
+import { readSettings, type Settings, settingsIn, settingsObject } from "../flags/client-config.ts";
 import { readTextFile } from "../json-file.ts";
 
 const ENDING = ".json";
@@ -94,13 +94,17 @@ export class ContextStore {
     );
   }
 
-  /** False also if the file of the current context is damaged, which must not hinder a repair. */
-  isCurrent(name: string): boolean {
+  /** Undefined also if its file is damaged, which must not hinder a repair. */
+  currentIfIntact(): string | undefined {
     try {
-      return name === this.current();
+      return this.current();
     } catch {
-      return false;
+      return undefined;
     }
+  }
+
+  isCurrent(name: string): boolean {
+    return name === this.currentIfIntact();
   }
 
   /** @param name undefined for none */
@@ -110,8 +114,11 @@ export class ContextStore {
     else attempt(`remove ${path}`, () => rmSync(path, { force: true }));
   }
 
+  /** @throws {CommandFailure} for settings that `read` would reject; nothing is written then */
   save(name: string, settings: Settings): void {
-    writePrivate(this.fileOf(name), `${JSON.stringify(settingsObject(settings), undefined, 2)}\n`);
+    const [path, content] = [this.fileOf(name), settingsObject(settings)];
+    settingsIn(path, content);
+    writePrivate(path, `${JSON.stringify(content, undefined, 2)}\n`);
   }
 
   remove(name: string): void {

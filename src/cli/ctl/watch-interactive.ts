@@ -94,7 +94,7 @@ class InteractiveWatches {
     const request = this.#request(line, values, words);
     if (request === undefined) return;
     const answers = await this.#watches.watch(request);
-    const output = new WatchOutput(this.#terminal, this.#session, words.command);
+    const output = new WatchOutput(this.#call, this.#session, words.command);
     output.follow(answers).catch(this.#fail);
   }
 

@@ -6,7 +6,9 @@ import { rpcErrors } from "../../api/rpc-errors.ts";
 import type { ByteText } from "../../base/byte-text.ts";
 import { goQuote, goQuoteBytes } from "../../base/go-quote.ts";
 import { HopelessError, RpcError, WatchRefusedError } from "../../client/index.ts";
+import type { Call } from "../command.ts";
 import { printAnswer, type Session } from "../connect.ts";
+import { programEnvironment } from "../contexts/connection-source.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { runCommand } from "../run-command.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -16,9 +18,11 @@ export class WatchOutput {
   readonly #terminal: Terminal;
   readonly #session: Session;
   readonly #command: readonly ByteText[];
+  readonly #environment: Call["environment"];
 
-  constructor(terminal: Terminal, session: Session, command: readonly ByteText[]) {
-    this.#terminal = terminal;
+  constructor(call: Call, session: Session, command: readonly ByteText[]) {
+    this.#terminal = call.terminal;
+    this.#environment = programEnvironment(call);
     this.#session = session;
     this.#command = command;
   }
@@ -46,7 +50,7 @@ export class WatchOutput {
     this.#print(response);
     for (const event of response.events) {
       if (this.#command.length > 0) {
-        await runForEvent(this.#command, revision, event, this.#terminal);
+        await runForEvent(this.#command, revision, event, this.#terminal, this.#environment);
       }
     }
   }
@@ -89,10 +93,11 @@ async function runForEvent(
   revision: number,
   event: Event,
   terminal: Terminal,
+  environment: Call["environment"],
 ): Promise<void> {
   const empty = new Uint8Array(0);
   const { problem } = await runCommand(command, {
-    ...process.env,
+    ...environment,
     ETCD_WATCH_REVISION: String(revision),
     ETCD_WATCH_EVENT_TYPE: goQuote(event.type === 1 ? "DELETE" : "PUT"),
     ETCD_WATCH_KEY: goQuoteBytes(event.kv?.key ?? empty),

@@ -35,13 +35,13 @@ test("flags override the file, and variables only a file that a variable names",
   const other = { ETCDCTL_ENDPOINTS: "c:1" };
   const found = [
     await optionsOf({}, { ETCDCTL_CLIENT_CONFIG: path }),
-    await optionsOf({}, { ETCDCTL_CLIENT_CONFIG: path, ...other }),
+    await optionsOf({}, { ETCDCTL_CLIENT_CONFIG: path, ETCDCTL_ENDPOINTS: "b:1" }),
     await optionsOf({ "client-config": path }, other),
     await optionsOf({ "client-config": path, endpoints: "d:1", user: "root:q" }),
   ];
   expect(found.map(({ endpoints }) => endpoints.join())).toEqual([
     "a:1,b:1",
-    "c:1",
+    "b:1",
     "a:1,b:1",
     "d:1",
   ]);

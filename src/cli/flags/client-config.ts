@@ -66,7 +66,12 @@ export function readSettings(path: string, origin = `--${CLIENT_CONFIG}`): Setti
   } catch (error) {
     throw badArguments(`${origin}: ${errorText(error)}`);
   }
-  return new Map(Object.entries(settings).map(([name, to]) => [name, textOf(path, name, to)]));
+  return settingsIn(path, settings);
+}
+
+/** @throws {CommandFailure} unless this is the content of a client file */
+export function settingsIn(path: string, content: Readonly<Record<string, unknown>>): Settings {
+  return new Map(Object.entries(content).map(([name, to]) => [name, textOf(path, name, to)]));
 }
 
 function textOf(path: string, name: string, value: unknown): string {
@@ -88,7 +93,7 @@ function textOf(path: string, name: string, value: unknown): string {
 /** The content of a client file with these settings. */
 export function settingsObject(settings: Settings): Record<string, string | string[] | boolean> {
   const memberOf = (name: string, text: string) => {
-    if (name === "endpoints") return text.split(",").map((endpoint) => endpoint.trim());
+    if (name === "endpoints") return text.split(",").flatMap((endpoint) => endpoint.trim() || []);
     return SWITCHES.includes(name) ? text === "true" : text;
   };
   return Object.fromEntries([...settings].map(([name, text]) => [name, memberOf(name, text)]));

@@ -25,6 +25,8 @@ export interface Flag {
   readonly choices?: readonly string[];
   /** For a list: whether each occurrence is one item, also if it has commas. */
   readonly isVerbatim?: boolean;
+  /** Whether an empty value has a meaning. Otherwise it is an error, unless etcd has the flag too. */
+  readonly mayBeEmpty?: boolean;
 }
 
 export type Flags = Readonly<Record<string, Flag>>;
@@ -35,7 +37,7 @@ export function boolFlag(summary: string, extra: Extra & { readonly value?: bool
   return { value: false, ...extra, type: "boolean", kind: "bool", summary };
 }
 
-type TextExtra = Extra & { readonly value?: string; readonly choices?: readonly string[] };
+type TextExtra = Extra & { readonly value?: string } & Pick<Flag, "choices" | "mayBeEmpty">;
 
 export function textFlag(summary: string, extra: TextExtra = {}): Flag {
   return { value: "", ...extra, type: "option", kind: "string", summary };

@@ -5,7 +5,7 @@ import { identityFlag, timelineFlag } from "./recovery-flags.ts";
 
 export const snapshotFlag = textFlag("read from this snapshot file instead of a cluster");
 export const backupTimeFlag = textFlag(
-  "with --from, the newest that was begun by this time, such as 2027-01-31T23:59",
+  "with --from, restore the newest state that was saved by this time, such as 2027-01-31T23:59",
 );
 export const decodeFlag = textFlag("decode values; k8s shows Kubernetes objects", {
   choices: ["k8s"],
@@ -24,7 +24,7 @@ export const archiveFlags: Flags = {
 export const storedKeyFlags: Flags = {
   snapshot: snapshotFlag,
   ...archiveFlags,
-  at: textFlag("with --from, read at this time, such as 10m ago or 2027-01-31T23:59"),
+  at: textFlag("with --from, read at this time, such as 10m or 2027-01-31T23:59"),
 };
 
 /** The flags that select among the keys of a prefix. */

@@ -47,7 +47,9 @@ export function pointInTime(flag: string, text: string, nowMs = Date.now()): num
 
 /** The milliseconds of a time such as `10m` or `2d`; undefined for other forms. */
 export function agoMs(text: string): number | undefined {
-  const ago = parseGoDuration(text.replace(/^(\d+)d/, (_, days) => `${Number(days) * 24}h`));
+  const ago = parseGoDuration(
+    text.replace(/ ago$/, "").replace(/^(\d+)d/, (_, days) => `${Number(days) * 24}h`),
+  );
   return ago.ok && ago.value >= 0n ? nanosecondsToMs(ago.value) : undefined;
 }
 

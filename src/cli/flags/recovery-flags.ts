@@ -26,8 +26,8 @@ export function archiveOf(values: FlagValues): ArchiveLocation | undefined {
   const [location, identity] = [values.ownText("from"), values.ownText("identity")];
   const timeline = wantedTimeline(values);
   if (location !== "") return { location, timeline, identity };
-  if (identity !== "") throw badArguments("--identity needs --from");
-  return undefined;
+  if (identity === "" || values.ownText("snapshot") !== "") return undefined;
+  throw badArguments(`--identity needs --from${values.flag("snapshot") ? " or --snapshot" : ""}`);
 }
 
 /** The value of a flag such as `--to`: a revision, a time, or `latest`. */

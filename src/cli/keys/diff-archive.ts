@@ -13,7 +13,7 @@ import type { ArchiveSource } from "../../recovery/read/choose-timeline.ts";
 import type { Target } from "../../recovery/read/target.ts";
 import type { Call } from "../command.ts";
 import { periodEnd } from "../flags/recovery-flags.ts";
-import { backupAt, withLocalSnapshot } from "../util/chosen-backup.ts";
+import { backupAt } from "../util/chosen-backup.ts";
 import { withArchivedKeys } from "./open-archive.ts";
 import { withSnapshot } from "./snapshot-source.ts";
 
@@ -26,7 +26,11 @@ export async function archivedSides(
 ): Promise<{ before: OpenKeys; after?: OpenKeys }> {
   const { values } = call;
   const startFlag = ["at", "since"].find((name) => values.text(name) !== "") ?? "from-rev";
-  const end = periodEnd(values.text("until"), start, startFlag);
+  const revision = values.counter("to-rev");
+  const end =
+    revision === 0
+      ? periodEnd(values.text("until"), start, startFlag)
+      : ({ kind: "revision", revision } as const);
   const listed = await listArchive(location);
   const source = sourceOf(listed, start ?? { kind: "latest" }, `--${startFlag}`);
   const side =
@@ -39,7 +43,7 @@ export async function archivedSides(
     ? backupSide(source, start?.kind === "time" ? start.unixMs : Infinity)
     : side({ ...source, flag: "--from-rev" });
   if (end === undefined) return { before };
-  const later = sourceOf(listed, end, "--until");
+  const later = sourceOf(listed, end, revision === 0 ? "--until" : "--to-rev");
   const [from, to] = [source, later].map(({ catalog }) => catalog.timeline);
   if (from && to && from !== to)
     call.reporter.notice(
@@ -50,5 +54,5 @@ export async function archivedSides(
 
 function backupSide({ catalog, identities }: ArchiveSource, unixMs: number): OpenKeys {
   const path = backupAt(catalog, unixMs);
-  return (work) => withLocalSnapshot(path, identities, (local) => withSnapshot(local, 0, work));
+  return (work) => withSnapshot(path, identities, 0, work);
 }

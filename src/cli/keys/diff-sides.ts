@@ -6,7 +6,6 @@ import type { KeyRange } from "../../base/key-range.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import type { OpenKeys } from "../../recovery/history/key-source.ts";
 import { RevisionTimes } from "../../recovery/history/revision-times.ts";
-import { readIdentities } from "../../recovery/read/identities.ts";
 import { absenceText, type Target } from "../../recovery/read/target.ts";
 import type { Call } from "../command.ts";
 import { type Session, withClient } from "../connect.ts";
@@ -20,14 +19,14 @@ const ROUNDING_MS = 1000;
 
 export async function diffSides(call: Call, session: Session, range: KeyRange) {
   const { values } = call;
-  const [snapshot, identity] = [values.text("snapshot"), values.text("identity")];
+  const snapshot = values.text("snapshot");
   const keys =
     (revision: number, path = ""): OpenKeys =>
     (work) =>
       withKeys(call, session, { range, revision, snapshot: path }, work);
   const start = startOf(call);
   const after = keys(values.counter("to-rev"));
-  const archive = values.text("from") === "" ? undefined : archiveOf(values);
+  const archive = archiveOf(values);
   if (archive !== undefined) {
     const { archivedSides } = await import("./diff-archive.ts");
     return { after, ...(await archivedSides(call, archive, range, start)) };
@@ -41,13 +40,7 @@ export async function diffSides(call: Call, session: Session, range: KeyRange) {
       throw new OperatingError(absenceText(start, revision, latest, "--from-rev"));
     return { before: keys(revision), after };
   }
-  const revision = values.counter("from-rev");
-  if (identity === "") return { before: keys(revision, snapshot), after };
-  const { withLocalSnapshot } = await import("../util/chosen-backup.ts");
-  const identities = readIdentities(identity);
-  const before: OpenKeys = (work) =>
-    withLocalSnapshot(snapshot, identities, (path) => keys(revision, path)(work));
-  return { before, after };
+  return { before: keys(values.counter("from-rev"), snapshot), after };
 }
 
 /** The revision or the time to compare from; undefined for a snapshot or the newest backup. */
@@ -62,8 +55,6 @@ function startOf({ values }: Call): Exclude<Target, { kind: "latest" }> | undefi
       "diff needs one starting point: --since TIME, --from-rev REVISION, --snapshot FILE or --from DIRECTORY",
     );
   }
-  if (values.changed("identity") && !isArchive && snapshot === "")
-    throw badArguments("--identity needs --from or --snapshot");
   const stray = ["at", "until"].find((name) => values.text(name) !== "");
   if (stray !== undefined && values.text("from") === "")
     throw badArguments(`--${stray} needs --from with a directory`);

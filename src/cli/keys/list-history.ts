@@ -35,7 +35,6 @@ export async function listHistory(call: Call): Promise<number> {
   const { values, reporter } = call;
   const [query, archive] = [periodQuery(call), archiveOf(values)];
   const selection = selectionOf(values, call.positional[0] ?? "");
-  if (archive === undefined && values.changed("from")) throw badArguments("--from is empty");
   const session = await openSession(call, unlessStored(values));
   const records = await Records.open(call, session.format);
   const spell = await valueSpelling(values);

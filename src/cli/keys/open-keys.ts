@@ -36,8 +36,6 @@ export function wantedKeys(values: FlagValues, range: KeyRange): Wanted {
   ];
   const archive = archiveOf(values);
   if (archive === undefined) {
-    // An unset shell variable must not select the cluster.
-    if (values.changed("from")) throw badArguments("--from is empty");
     if (values.changed("at")) throw badArguments("--at needs --from");
     return { range, revision, snapshot };
   }
@@ -63,7 +61,8 @@ export async function withKeys<T>(
   }
   if (snapshot !== "") {
     const { withSnapshot } = await import("./snapshot-source.ts");
-    return withSnapshot(snapshot, revision, work);
+    const { readIdentities } = await import("../../recovery/read/identities.ts");
+    return withSnapshot(snapshot, readIdentities(call.values.ownText("identity")), revision, work);
   }
   const patienceMs = durationMs(call.values, "command-timeout");
   return withClient(readingOptions(session.options), async (client) => {

@@ -19,10 +19,11 @@ const LOCK_WAIT_MS = 10_000;
  */
 export function withSnapshot<T>(
   path: string,
+  identities: readonly string[],
   revision: number,
   work: (source: KeySource) => Promise<T>,
 ): Promise<T> {
-  const options = { disk: new NodeDisk(), path, lockWaitMs: LOCK_WAIT_MS };
+  const options = { disk: new NodeDisk(), path, identities, lockWaitMs: LOCK_WAIT_MS };
   return withSnapshotKeys(options, revision, (keys) => work(new SnapshotSource(keys)));
 }
 

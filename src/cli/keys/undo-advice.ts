@@ -68,7 +68,7 @@ function otherWrites(query: UndoQuery, { changes, targetRevision }: PrefixHistor
   return [
     `several writes follow that time, and the first, revision ${changes.untilRevision}, may not be the mistake.${largest} ` +
       `To revert the first, use --to ${targetRevision}, and to revert all, add --until latest. ` +
-      `To list them, run: ${relatedCommand(query, words, query.selection.flags)}`,
+      `To list them, use: ${relatedCommand(query, words, query.selection.flags)}`,
   ];
 }
 

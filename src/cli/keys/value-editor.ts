@@ -49,7 +49,7 @@ export async function editValue(editing: Editing): Promise<boolean> {
     if (equalBytes(value, old)) return false;
     isKept = true;
     if (isJson(decodeBytes(old)) && !isJson(decodeBytes(value)) && !acceptsBrokenJson())
-      throw new Error("not saved: the value is no longer valid JSON");
+      throw new Error("not saved: the value is no longer valid JSON, which only put accepts");
     if (!(await write(writing(key, value, before)))) {
       throw new Error("not saved: the key was changed by another client");
     }

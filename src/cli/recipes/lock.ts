@@ -46,6 +46,7 @@ export async function acquireLock(
   }
 }
 
-export async function releaseLock(client: Client, key: Uint8Array): Promise<void> {
-  await client.call(KVService.deleteRange, { key }, { repeatable: true });
+/** Returns whether the key still existed. */
+export async function releaseLock(client: Client, key: Uint8Array): Promise<boolean> {
+  return (await client.call(KVService.deleteRange, { key }, { repeatable: true })).deleted > 0;
 }

@@ -43,7 +43,7 @@ afterEach(() => {
 
 function mirror(options: Partial<MirrorOptions>): Mirror {
   const defaults = { prefix: "a/", destinationPrefix: undefined, revision: 0, operationsMax: 128 };
-  return new Mirror({ ...clients, ...defaults, ...options });
+  return new Mirror({ ...clients, ...defaults, reporter: { doubt: () => {} }, ...options });
 }
 
 const put = (key: string, modRevision: number) => ({ kv: { key: bytes(key), modRevision } });

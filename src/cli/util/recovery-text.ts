@@ -54,8 +54,35 @@ function salvageText(
   ];
 }
 
+/** The writes that the directories have, and that this recovery would drop. */
+export function droppedWrites({ plan, commit, salvageEnd }: Recovery): string[] {
+  const { index } = plan.end;
+  if (salvageEnd !== undefined)
+    return [
+      `a corrupt store has entries ${index + 1} to ${salvageEnd}, which this recovery lacks; add --salvage to use what is intact of it`,
+    ];
+  if (commit <= index) return [];
+  return [
+    `entries ${index + 1} to ${commit} were committed, but no intact store or WAL leads up to them; name the directories of other members too, or restore a backup`,
+  ];
+}
+
+/** Why the recovered keys are not, or may not be, those of the plan's last entry. */
+export function inexactKeys(
+  { plan: { store } }: Recovery,
+  salvaged: Salvaged | undefined,
+): string[] {
+  if (store?.hasPosition === false)
+    return ["the store has lost its position, so no WAL was applied"];
+  if (store?.mismatch) return [`the store's rows may be wrong: ${store.mismatch}`];
+  if (salvaged === undefined) return [];
+  if (!isLossless(salvaged.losses))
+    return ["the salvage has lost the writes that are listed above"];
+  return salvaged.hasChecksums ? [] : ["the salvaged values could not be verified"];
+}
+
 export function lossText(recovery: Recovery, salvaged: Salvaged | undefined): string {
-  const { plan, commit, isComplete, dropped, salvageEnd, canResume } = recovery;
+  const { plan, commit, isComplete, dropped, canResume } = recovery;
   const { store, end } = plan;
   const { index } = end;
   const lines = [
@@ -64,8 +91,7 @@ export function lossText(recovery: Recovery, salvaged: Salvaged | undefined): st
   ];
   if (store?.mismatch)
     lines.push(`The store's rows were used, and may be wrong: ${store.mismatch}.`);
-  const isExact =
-    !store?.mismatch && (!salvaged || (salvaged.hasChecksums && isLossless(salvaged.losses)));
+  const isExact = inexactKeys(recovery, salvaged).length === 0;
   if (store?.hasPosition === false) {
     lines.push(
       "Acknowledged writes may be missing: the store has lost its position, so no WAL was applied.",
@@ -79,9 +105,6 @@ export function lossText(recovery: Recovery, salvaged: Salvaged | undefined): st
         ? "No acknowledged write is missing."
         : "Otherwise, all acknowledged writes were applied.",
     );
-  if (salvageEnd !== undefined)
-    lines.push(`With --salvage, a corrupt store reaches entry ${salvageEnd}.`);
-  if (commit > index) lines.push(`Entries ${index + 1} to ${commit} were committed, and are lost.`);
   for (const { run, from } of dropped) {
     lines.push(
       `Entries ${from} to ${run.last} in ${run.directory} are dropped: no intact store or WAL leads up to them.`,

@@ -18,7 +18,8 @@ export const compaction = command({
   args: {
     revision: {
       name: "revision",
-      description: "oldest revision to keep; the current one if missing",
+      required: true,
+      description: "oldest revision to keep, or latest for the current one",
     },
   },
   flags: {
@@ -30,11 +31,12 @@ export const compaction = command({
 async function run(call: Call): Promise<number> {
   const { values, positional, terminal, program } = call;
   const [word] = positional;
-  const isNow = word === undefined && program.isExact !== true;
-  if ((word === undefined && !isNow) || positional.length > 1) {
-    throw badArguments("compaction command needs 1 argument");
+  const isExact = program.isExact === true;
+  if (word === undefined || positional.length > 1) {
+    const advice = isExact ? "" : ": a revision, or latest to remove all history, which undo needs";
+    throw badArguments(`compaction command needs 1 argument${advice}`);
   }
-  const given = word === undefined ? undefined : parsed(word);
+  const given = word === "latest" && !isExact ? undefined : parsed(word);
   const session = await openSession(call);
   const physical = values.bool("physical");
   const revision = await withClient(session.options, async (client) => {

@@ -29,7 +29,7 @@ export const diff = command({
     "Without --to-rev, the latest revision is compared. Members remember for about a day when\n" +
     "revisions came, and those of Go etcd do not.\n\n" +
     "With --from, the earlier state comes from an archive: that of --at, --since or --from-rev, and\n" +
-    "otherwise the newest backup. With --until, the later state does too, and no cluster is needed.",
+    "otherwise the newest backup. With --until or --to-rev, the later state does too, and no cluster is needed.",
   examples: [
     "diff --since 10m",
     "diff /app/ --from-rev 4711 --values",
@@ -42,7 +42,7 @@ export const diff = command({
     prefix: { name: "prefix", description: "prefix of the keys; all keys by default" },
   },
   flags: {
-    since: textFlag("point in time to compare from, such as 10m ago or 2027-01-31T23:59"),
+    since: textFlag("point in time to compare from, such as 10m or 2027-01-31T23:59"),
     "from-rev": int64Flag("revision to compare from"),
     "to-rev": int64Flag("revision to compare to, 0 for the latest"),
     snapshot: snapshotFlag,
@@ -72,7 +72,9 @@ function colouredMarks(environment: Call["environment"]): typeof MARKS {
 async function run(call: Call): Promise<number> {
   const { values } = call;
   const range = prefixRange(onePrefix(call));
-  const session = await openSession(call, { ignoresCurrentContext: values.changed("until") });
+  const isArchived =
+    values.changed("from") && (values.changed("until") || values.counter("to-rev") !== 0);
+  const session = await openSession(call, { ignoresCurrentContext: isArchived });
   const { diffSides } = await import("../../cli/keys/diff-sides.ts");
   const sides = await diffSides(call, session, range);
   const records = await Records.open(call, session.format);

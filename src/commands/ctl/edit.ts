@@ -65,11 +65,8 @@ async function run(call: Call): Promise<number> {
       const deadline = { deadlineMs: commandDeadline(values) };
       return (await client.call(KVService.txn, request, deadline)).succeeded;
     });
-  const acceptsBrokenJson = (): boolean => {
-    if (isInteractive(call)) return isConfirmed(terminal, context, `${BROKEN_JSON} Save it?`);
-    terminal.error(`Warning: ${BROKEN_JSON}\n`);
-    return true;
-  };
+  const acceptsBrokenJson = (): boolean =>
+    isInteractive(call) && isConfirmed(terminal, context, `${BROKEN_JSON} Save it?`);
   try {
     return tell(await editValue({ key, before, environment, write, acceptsBrokenJson }));
   } catch (cause) {

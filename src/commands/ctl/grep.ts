@@ -51,7 +51,11 @@ export const grep = command({
   flags: {
     ...keyFlags,
     ...viewFlags,
-    regexp: { ...repeatedFlag("a pattern, instead of the argument; can be repeated"), char: "e" },
+    regexp: {
+      ...repeatedFlag("a pattern, instead of the argument; can be repeated"),
+      mayBeEmpty: true,
+      char: "e",
+    },
     "extended-regexp": boolFlag("patterns are regular expressions, the default", { char: "E" }),
     "fixed-strings": boolFlag("patterns are plain text", { char: "F" }),
     "ignore-case": boolFlag("ignore the difference of upper and lower case", { char: "i" }),

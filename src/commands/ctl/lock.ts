@@ -3,7 +3,14 @@
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { encodeText } from "../../base/byte-text.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { openSession, printAnswer, type Session, withClient } from "../../cli/connect.ts";
+import {
+  commandDeadline,
+  openSession,
+  printAnswer,
+  type Session,
+  withClient,
+} from "../../cli/connect.ts";
+import { programEnvironment } from "../../cli/contexts/connection-source.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { int64Flag } from "../../cli/flags/flag.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
@@ -22,6 +29,7 @@ import { runCommand } from "../../cli/run-command.ts";
 import { type LogFields, logLine } from "../../cli/terminal/log-line.ts";
 import { catchStopSignals, type StopSignals } from "../../cli/terminal/stop-signals.ts";
 import type { Client } from "../../client/index.ts";
+import { hasExpired } from "../../recovery/undo/restore-key.ts";
 
 export const lock = command({
   words: ["lock"],
@@ -57,7 +65,7 @@ async function run(call: Call): Promise<number> {
         signal: stop.signal,
       });
       const held = await acquireLock(client, lease.id, encodeText(name), stop.signal);
-      if (command.length > 0) return await runLocked(client, held, command);
+      if (command.length > 0) return await runLocked(call, client, { held, lease, stop }, command);
       return await hold(call, session, client, { held, lease, stop });
     } catch (error) {
       if (!(error instanceof LockSessionExpired)) throw error;
@@ -84,23 +92,42 @@ function timeToLive({ values, terminal }: Call): number {
 
 /** Runs the command under the lock, and always releases the lock. */
 async function runLocked(
+  call: Call,
   client: Client,
-  { key, header }: HeldLock,
+  { held: { key, header }, lease }: Hold,
   command: readonly string[],
 ): Promise<number> {
-  const { problem, exitCode } = await runCommand(command, {
+  const variables = {
     ETCD_LOCK_KEY: Buffer.from(key).toString(),
     ETCD_LOCK_REV: String(header?.revision ?? 0),
-    ...process.env,
-  });
+    ...programEnvironment(call),
+  };
+  // etcdctl lets the command go on, although another client may have the lock.
+  const lost = call.program.isExact === true ? undefined : lease.lost;
+  let isLost = false;
+  const stopped = lost?.then(() => (isLost = true));
+  const { problem, exitCode } = await runCommand(command, variables, stopped);
+  if (isLost) throw lockLost("so the command was terminated");
   const released = releaseLock(client, key);
   if (problem === undefined) {
-    await released;
+    const hadKey = await released;
+    // A release that was sent twice also finds no key, but leaves the lease.
+    if (
+      lost &&
+      !hadKey &&
+      (await hasExpired(client, lease.id, { deadlineMs: commandDeadline(call.values) }))
+    )
+      throw lockLost("and another client may have held it before the command ended");
     return ExitCode.success;
   }
   await released.catch(() => {});
   // Systems keep the lowest byte: -1, for a signal, becomes 255.
   throw new CommandFailure((exitCode ?? ExitCode.error) & 0xff, problem);
+}
+
+function lockLost(consequence: string): CommandFailure {
+  const text = `the lock was lost, ${consequence}; to outlast longer outages, raise --ttl`;
+  return new CommandFailure(ExitCode.error, text);
 }
 
 interface Hold {

@@ -41,7 +41,7 @@ const KEY_VARIABLE = "ETCDCTL_WATCH_KEY";
 const RANGE_END_VARIABLE = "ETCDCTL_WATCH_RANGE_END";
 
 async function run(call: Call): Promise<number> {
-  const { values, terminal } = call;
+  const { values } = call;
   const range = environmentRange(
     call.environment[KEY_VARIABLE],
     call.environment[RANGE_END_VARIABLE],
@@ -56,7 +56,7 @@ async function run(call: Call): Promise<number> {
   const createRequest = watchRequest(values, words);
   await withClient(session.options, async (client) => {
     const stream = new WatchStream(client, { createRequest }, WANTS_LEADER);
-    await new WatchOutput(terminal, session, words.command).follow(stream);
+    await new WatchOutput(call, session, words.command).follow(stream);
   });
   throw new CommandFailure(ExitCode.interrupted, "watch is canceled by the server");
 }

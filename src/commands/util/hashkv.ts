@@ -5,6 +5,7 @@ import { type Call, command } from "../../cli/command.ts";
 import { ExitCode } from "../../cli/failures/exit-code.ts";
 import { int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { outputFormat } from "../../cli/flags/output-format.ts";
+import { identityFlag } from "../../cli/flags/recovery-flags.ts";
 import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { databaseOptions, inCompatMode } from "../../cli/util/database.ts";
 import { reading } from "../../cli/util/reading.ts";
@@ -29,6 +30,7 @@ export const hashKv = command({
   },
   ownFlags: {
     "data-dir": textFlag("data directory of a stopped member, in place of a file"),
+    identity: identityFlag,
   },
   run,
 });
@@ -38,11 +40,12 @@ async function run(call: Call): Promise<number> {
   const [path = join(dataDir, "member/snap/db")] = inCompatMode(call, dataDir === "" ? 1 : 0);
   const format = outputFormat(call);
   const revision = call.values.bigint("rev");
-  const file = findOwnStore(databaseOptions(call, path, new NodeDisk())) ?? path;
+  const options = databaseOptions(call, path, new NodeDisk());
+  const file = findOwnStore(options) ?? path;
   // After a compaction, a separate pass determines the remaining rows.
   const passes = [{ path: file, times: 2 }];
   const answer = await reading(call, { passes, isOfEtcd: true, printsRows: false }, (disk) =>
-    databaseHashKv(databaseOptions(call, path, disk), Number(revision)),
+    databaseHashKv({ ...options, disk }, Number(revision)),
   );
   const { hash, compactRevision } = answer;
   // A negative one is printed as given, with all digits.

@@ -6,13 +6,21 @@ import { errorText } from "../../base/error-text.ts";
 import { majorityOf } from "../../base/majority.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { counted } from "../../cli/counted.ts";
+import { forceFlag } from "../../cli/failures/command-reporter.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, textFlag } from "../../cli/flags/flag.ts";
 import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { longWork } from "../../cli/util/long-work.ts";
 import { type PeerCredentials, probePeer } from "../../cli/util/peer-probe.ts";
 import { reading } from "../../cli/util/reading.ts";
-import { lossText, memberName, nextSteps, remainsText } from "../../cli/util/recovery-text.ts";
+import {
+  droppedWrites,
+  inexactKeys,
+  lossText,
+  memberName,
+  nextSteps,
+  remainsText,
+} from "../../cli/util/recovery-text.ts";
 import { memberPasses } from "../../cli/util/wal-location.ts";
 import type { RestoreNote } from "../../offline/build/restore-build.ts";
 import { chooseRecovery, type Recovery, votersOf } from "../../offline/recover/choose-recovery.ts";
@@ -51,19 +59,23 @@ the directories. They are not changed. It reports which writes may be missing, a
     "peer-cert-file": textFlag("peer certificate, to ask old members that use mutual TLS"),
     "peer-key-file": textFlag("key of that certificate"),
     salvage: boolFlag("use the intact parts of a corrupt store, and list the keys that are lost"),
-    force: boolFlag("skip the check that no quorum of the old members responds"),
+    force: forceFlag,
   },
   run,
 });
 
 async function run(call: Call): Promise<number> {
-  const { values, terminal } = call;
+  const { values, terminal, reporter } = call;
   const credentials = peerCredentials(call);
   const all = await readRemains(call);
   const best = chooseRecovery(new NodeDisk(), all, values.bool("salvage"));
   terminal.out(remainsText(all, best.members));
-  if (!values.bool("force"))
-    await refuseMajority(votersOf(best.members), best.source.identity?.cluster, credentials);
+  const { members, source } = best;
+  const dropped = droppedWrites(best);
+  reporter.doubt(
+    ...(await livingQuorum(votersOf(members), source.identity?.cluster, credentials)),
+    ...dropped,
+  );
   const old = oldMember(best, values.text("name"));
   const request = requestFor(call, old);
   let revision = 0;
@@ -77,6 +89,7 @@ async function run(call: Call): Promise<number> {
   );
   const made = `Recovered ${best.source.dataDir} to ${request.dataDir}, at revision ${revision}.`;
   terminal.out(`\n${made}\n${lossText(best, salvaged)}\n${nextSteps(best, old, request)}`);
+  for (const text of [...dropped, ...inexactKeys(best, salvaged)]) reporter.lack(text);
   return ExitCode.success;
 }
 
@@ -116,16 +129,16 @@ function peerCredentials({ values }: Call): PeerCredentials {
 }
 
 /** A cluster with a majority goes on, and a second one with the same keys would be a fork. */
-async function refuseMajority(
+async function livingQuorum(
   voters: readonly Member[],
   clusterId: bigint | undefined,
   credentials: PeerCredentials,
-): Promise<void> {
+): Promise<string[]> {
   const answers = await Promise.all(
     voters.map(({ peerUrls }) => probePeer(peerUrls, clusterId, ANSWER_MS_MAX, credentials)),
   );
   const living = voters.filter((_, at) => answers[at] !== "absent");
-  if (living.length === 0 || living.length < majorityOf(voters.length)) return;
+  if (living.length === 0 || living.length < majorityOf(voters.length)) return [];
   const names = living.map((member) => `${memberName(member)} at ${member.peerUrls.join()}`);
   const isCertain =
     answers.filter((each) => each === "running").length >= majorityOf(voters.length);
@@ -133,11 +146,10 @@ async function refuseMajority(
     ? "replace the lost members with `etcdx ctl member replace`"
     : "some of these only accept connections, and may be frozen or waiting: stop them, set " +
       "--peer-cert-file and --peer-key-file if they use mutual TLS,";
-  throw new CommandFailure(
-    ExitCode.error,
+  return [
     `a quorum still responds: ${names.sort().join(", ")}; ${advice} or, if these do not belong to the ` +
       "old cluster any more, use --force",
-  );
+  ];
 }
 
 /** The member that the new one continues, if it is known. */

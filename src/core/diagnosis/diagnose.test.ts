@@ -438,7 +438,7 @@ test.each<[string, string, string | undefined, Facts]>([
 test.each<[command: string, remedy: string | undefined, facts: Facts]>([
   [
     "du --history --endpoints=http://10.0.0.1:2379",
-    "compaction --physical --endpoints=http://10.0.0.1:2379 --command-timeout=10m",
+    "compaction --physical latest --endpoints=http://10.0.0.1:2379 --command-timeout=10m",
     factsWith([{}, FULL]),
   ],
   ...[NOSPACE, { ...NOSPACE, status: { quotaBytes: -1 } }].map(
@@ -475,7 +475,7 @@ test.each<[command: string, remedy: string | undefined, facts: Facts]>([
   ],
   [
     "du --history --endpoints=http://10.0.0.1:2379",
-    "compaction --physical --endpoints=http://10.0.0.1:2379 --command-timeout=10m",
+    "compaction --physical latest --endpoints=http://10.0.0.1:2379 --command-timeout=10m",
     withoutMetrics(factsWith([{ ...NOSPACE, status: { usedBytes: 1e9, freeBytes: 1.1e9 } }])),
   ],
 ])("the advice is %s, and then %s", (command, remedy, facts) => {

@@ -133,7 +133,7 @@ function freeing(facts: Facts, member: MemberFacts) {
   }
   const text =
     "If history takes the space, compact. That deletes all earlier revisions for good, and cancels watchers that need them:";
-  const remedy = ifCommits(facts, text, "etcdx ctl compaction --physical");
+  const remedy = ifCommits(facts, text, "etcdx ctl compaction --physical latest");
   const advice = "Check its usage; then delete keys, or raise its quota:";
   // A second compaction at one revision fails.
   const isCompacted = member.metrics?.compactRevision === facts.revision;

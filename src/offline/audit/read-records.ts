@@ -23,7 +23,7 @@ export class AuditFileError extends Error {}
 export interface Reading {
   /** Sees each member's records in their order. */
   readonly matches: (record: AuditRecord) => boolean;
-  readonly warn: (text: string) => void;
+  readonly reportLack: (text: string) => void;
   /** A member's oldest record. `isWhole`: no rotated file seems to be missing before it. */
   readonly begins: (path: string, record: AuditRecord, isWhole: boolean) => void;
   /** Rotated files are missing after one record, and before the other if there is one. */
@@ -75,7 +75,7 @@ async function* bytesOf(path: string): AsyncGenerator<Buffer> {
   yield* isGzip ? pipeline(Readable.from(all), createGunzip(), () => {}) : all;
 }
 
-async function* linesOf(path: string, { warn }: Reading): AsyncGenerator<readonly string[]> {
+async function* linesOf(path: string, { reportLack }: Reading): AsyncGenerator<readonly string[]> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   let rest = "";
   try {
@@ -89,7 +89,7 @@ async function* linesOf(path: string, { warn }: Reading): AsyncGenerator<readonl
     if (errorCode(error) !== "Z_BUF_ERROR") {
       throw new AuditFileError(`cannot read ${path}: ${systemErrorText(error)}`);
     }
-    warn(`${path} is an incomplete gzip file; its end is missing`);
+    reportLack(`${path} is an incomplete gzip file; its end is missing`);
   }
   yield [rest];
 }
@@ -99,7 +99,7 @@ function checkStart(
   path: string,
   record: AuditRecord | undefined,
   previous: Position | undefined,
-  { begins, lacks, warn }: Reading,
+  { begins, lacks, reportLack }: Reading,
 ): void {
   if (previous !== undefined) {
     const [before = 0, own = lastRotated(path) + 1] = [previous.path, path].map(rotatedNumber);
@@ -109,7 +109,7 @@ function checkStart(
     begins(path, record, record.op === "audit.start" && (rotatedNumber(path) ?? 1) === 1);
   } else {
     // A member writes a record when it starts.
-    warn(`${path} has no records: earlier files were deleted, or are not next to it`);
+    reportLack(`${path} has no records: earlier files were deleted, or are not next to it`);
   }
 }
 
@@ -154,7 +154,9 @@ async function* matchesOf(
     if (records === 0 && path === series.at(-1)) checkStart(path, undefined, previous, reading);
     if (skipped > 0) {
       const more = skipped > 1 ? ` and ${skipped - 1} more` : "";
-      reading.warn(`${path}: skipped line ${firstSkipped}${more}: incomplete, or not a record`);
+      reading.reportLack(
+        `${path}: skipped line ${firstSkipped}${more}: incomplete, or not a record`,
+      );
     }
   }
 }

@@ -15,7 +15,11 @@ async function search(files: Readonly<Record<string, string>>, filter: AuditFilt
   const warnings: string[] = [];
   const warn = (text: string): void => void warnings.push(text.replaceAll(`${directory}/`, ""));
   const ops: string[] = [];
-  for await (const { op } of searchAudit([join(directory, "log")], filter, warn)) ops.push(op);
+  for await (const { op } of searchAudit([join(directory, "log")], filter, {
+    notice: warn,
+    lack: warn,
+  }))
+    ops.push(op);
   return { ops, warnings };
 }
 

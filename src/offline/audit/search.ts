@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { decodeBytes } from "../../base/byte-text.ts";
+import type { Reporter } from "../../base/contracts/reporter.ts";
 import { goQuote, goQuoteBytes } from "../../base/go-quote.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type AuditRecord, escapeInvisible, type Keys, overlap } from "../../core/audit/index.ts";
@@ -41,12 +42,13 @@ function isMatch({ unixMs, op, keys, fields }: AuditRecord, filter: AuditFilter)
   );
 }
 
-/** Finds records, and warns of the gaps in the searched time, where a match may be missing. */
+/** Finds records, and reports the gaps in the searched time, where a match may be missing. */
 export function searchAudit(
   paths: readonly string[],
   filter: AuditFilter,
-  warn: (text: string) => void,
+  reporter: Pick<Reporter, "notice" | "lack">,
 ): AsyncGenerator<AuditRecord> {
+  const reportLack = (text: string): void => reporter.lack(text);
   /** The time of each member's last record, unless that was its stop. */
   const running = new Map<unknown, number>();
   const unread = new Set<unknown>();
@@ -56,7 +58,7 @@ export function searchAudit(
     const from = new Date(fromMs).toISOString();
     const when =
       toMs === undefined ? `after ${from}` : `between ${from} and ${new Date(toMs).toISOString()}`;
-    warn(escapeForTerminal(`member ${member} ${what} ${when}`));
+    reportLack(escapeForTerminal(`member ${member} ${what} ${when}`));
   };
   const matches = (record: AuditRecord): boolean => {
     const { member, dropped } = record.fields;
@@ -69,7 +71,7 @@ export function searchAudit(
     if (record.op === "audit.start" && missesReads(record, filter) && !unread.has(member)) {
       unread.add(member);
       const since = new Date(record.unixMs).toISOString();
-      warn(
+      reportLack(
         escapeForTerminal(
           `member ${member} did not record all such reads after its start at ${since}; see --audit-log-read-prefixes`,
         ),
@@ -82,11 +84,14 @@ export function searchAudit(
   const begins = (path: string, { unixMs }: AuditRecord, isWhole: boolean): void => {
     if ((filter.sinceMs ?? (isWhole ? unixMs : 0)) >= unixMs) return;
     const why = isWhole ? "" : ": earlier files were deleted, or are not next to it";
-    warn(`the records of ${path} begin only at ${new Date(unixMs).toISOString()}${why}`);
+    const text = `the records of ${path} begin only at ${new Date(unixMs).toISOString()}${why}`;
+    // Without a start, the search is for whatever has been kept.
+    if (filter.sinceMs === undefined) reporter.notice(text);
+    else reporter.lack(text);
   };
   const lacks = (what: string, { fields, unixMs }: AuditRecord, after?: AuditRecord): void =>
     gap(fields["member"], `lacks the ${what}, with the records`, unixMs, after?.unixMs);
-  return readRecords(paths, { matches, warn, begins, lacks });
+  return readRecords(paths, { matches, reportLack, begins, lacks });
 }
 
 /** Whether the search is for reads that a member was not configured to record. */

@@ -9,6 +9,8 @@ import type { RestoreNote } from "./restore-build.ts";
 export interface BuildHooks extends WorkHooks {
   /** Called after each step; an export has none. */
   readonly note: (note: RestoreNote) => void;
+  /** Called before the result gets its name. If it throws, the result is deleted. */
+  readonly confirm?: () => void;
 }
 
 /** Runs a build in a thread. Rejects with an `OperatingError` if it fails. */

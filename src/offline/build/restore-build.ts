@@ -70,7 +70,7 @@ export interface RestoreJob {
   readonly plan?: Plan | undefined;
   /** An archive, to be replayed instead of the snapshot. */
   readonly archive?: ArchiveSource | undefined;
-  /** Set if the snapshot is encrypted, or in a bucket. */
+  /** Set if the snapshot is encrypted, compressed, or in a bucket. */
   readonly decryption?:
     | { readonly identities: readonly string[]; readonly checksHash: boolean }
     | undefined;

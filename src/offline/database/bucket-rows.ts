@@ -33,7 +33,7 @@ export function findBuckets(options: OpenDatabase): BucketsFile {
   if (own !== undefined) return { ...options, path: own, kind: "etcdx" };
   return {
     ...options,
-    path: path.endsWith("db") ? path : join(path, "member/snap/db"),
+    path: /(db|\.gz|\.zip|\.zst)$/.test(path) ? path : join(path, "member/snap/db"),
     kind: "go",
   };
 }

@@ -6,16 +6,10 @@ import { OperatingError } from "../../base/operating-error.ts";
 import { readRevisionKey } from "../../base/revision-key.ts";
 import type { LmdbFile } from "../../core/backend/index.ts";
 import { checkBolt } from "../../core/bolt/index.ts";
-import {
-  type DatabaseStatus,
-  databaseStatus,
-  hashKv,
-  verifySnapshot,
-} from "../../core/etcd-db/index.ts";
+import { type DatabaseStatus, databaseStatus, hashKv } from "../../core/etcd-db/index.ts";
 import { hashAtRest, type RowsAtRest, type StoredHash } from "../../core/mvcc/index.ts";
-import { createSha256 } from "../../platform/sha256.ts";
 import { findOwnStore } from "./bucket-rows.ts";
-import { type OpenDatabase, readDatabase, readOwnStore } from "./database-file.ts";
+import { checkChecksum, type OpenDatabase, readDatabase, readOwnStore } from "./database-file.ts";
 
 export interface SnapshotStatus extends DatabaseStatus {
   /** Whether the file ends with a SHA-256, which then matches. */
@@ -37,14 +31,7 @@ export async function snapshotStatus(options: OpenDatabase): Promise<SnapshotSta
       throw new OperatingError([head, ...lines].join("\n"));
     }
     const status = databaseStatus(reader);
-    const { kind } = verifySnapshot(file, createSha256);
-    if (kind === "mismatch") {
-      throw new OperatingError(
-        `snapshot file integrity check failed. ${options.path} does not match the sha256 at its ` +
-          "end: it was changed after it was saved, and a restore rejects it; use another copy of it",
-      );
-    }
-    return { ...status, hasChecksum: kind === "good" };
+    return { ...status, hasChecksum: checkChecksum(file, options.path) };
   });
 }
 

@@ -2,14 +2,17 @@
 
 import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { isBucketUrl } from "../../base/bucket-url.ts";
 import { type Disk, DiskError, type DiskFile } from "../../base/contracts/disk.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { systemText } from "../../base/system-error.ts";
 import { CorruptionError, type LmdbFile, readStore } from "../../core/backend/index.ts";
 import { BoltError, BoltReader } from "../../core/bolt/index.ts";
-import { EtcdDbError } from "../../core/etcd-db/index.ts";
+import { EtcdDbError, verifySnapshot } from "../../core/etcd-db/index.ts";
 import { findLockHolder } from "../../platform/file-lock.ts";
 import { findForeignLock } from "../../platform/foreign-lock.ts";
+import { namelessFile } from "../../platform/nameless-file.ts";
+import { createSha256 } from "../../platform/sha256.ts";
 import { isEncryptedFile } from "../../recovery/files/index.ts";
 import { rejectEncoded, rejectPipe } from "./unsupported-file.ts";
 
@@ -21,25 +24,53 @@ export interface OpenDatabase {
   readonly path: string;
   /** Time limit for another process that is writing to it; 0 for no limit. */
   readonly lockWaitMs: number;
+  /** Private keys of age. Undefined to read only a plain local file, as etcdutl does. */
+  readonly identities?: readonly string[] | undefined;
 }
 
 /**
  * Opens a database file for reading, runs the work and closes it. Errors of the file become
  * `OperatingError`s. The file is never changed.
  */
-export function readDatabase<T>(
+export async function readDatabase<T>(
   options: OpenDatabase,
   action: (reader: BoltReader, file: DiskFile) => T | Promise<T>,
 ): Promise<T> {
   const holder = async () => findForeignLock([resolve(options.path)])?.holder;
-  return readFile(options, holder, (file) => {
-    const { path } = options;
+  const { disk, path, identities } = options;
+  const read = (file: DiskFile) => {
     rejectEncoded(file, path);
     if (!isEncryptedFile(file)) return action(new BoltReader(file), file);
     throw new OperatingError(
       `${path} is encrypted; decrypt it with age -d -i KEY_FILE -o FILE first`,
     );
-  });
+  };
+  if (identities === undefined) return readFile(options, holder, read);
+  const { needsCopy, plainFile } = await import("../../recovery/read/decryption.ts");
+  const readCopy = async (): Promise<T> => {
+    const file = await plainFile(disk, path, identities, () => namelessFile(disk)).catch(
+      (cause: unknown) => {
+        if (!(cause instanceof DiskError)) throw cause;
+        throw new OperatingError(`cannot copy ${path}: ${cause.message}; set TMPDIR`, { cause });
+      },
+    );
+    return withOpenFile(path, () => file, read);
+  };
+  if (isBucketUrl(path)) return readCopy();
+  return readFile(options, holder, (file) => (needsCopy(disk, path) ? readCopy() : read(file)));
+}
+
+/**
+ * Returns whether a database ends with a checksum, as a snapshot does.
+ * @throws {OperatingError} if that checksum is wrong
+ */
+export function checkChecksum(file: DiskFile, path: string): boolean {
+  const { kind } = verifySnapshot(file, createSha256);
+  if (kind !== "mismatch") return kind === "good";
+  throw new OperatingError(
+    `snapshot file integrity check failed. ${path} does not match the sha256 at its ` +
+      "end: it was changed after it was saved, and a restore rejects it; use another copy of it",
+  );
 }
 
 /**
@@ -67,9 +98,17 @@ async function readFile<T>(
   const { disk, path, lockWaitMs } = options;
   checkFile(disk, path);
   await waitForWriter(path, lockWaitMs, findHolder);
+  return withOpenFile(path, () => disk.open(resolve(path), "read"), action);
+}
+
+async function withOpenFile<T>(
+  path: string,
+  open: () => DiskFile,
+  action: (file: DiskFile) => T | Promise<T>,
+): Promise<T> {
   let file: DiskFile | undefined;
   try {
-    file = disk.open(resolve(path), "read");
+    file = open();
     return await action(file);
   } catch (error) {
     throw translate(error, path);

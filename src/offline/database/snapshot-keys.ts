@@ -5,7 +5,7 @@ import { OperatingError } from "../../base/operating-error.ts";
 import { partitionPoint } from "../../base/partition-point.ts";
 import type { BoltReader } from "../../core/bolt/index.ts";
 import { FingerprintTable, KeyRows, readRevisions } from "../../core/etcd-db/index.ts";
-import { type OpenDatabase, readDatabase } from "./database-file.ts";
+import { checkChecksum, type OpenDatabase, readDatabase } from "./database-file.ts";
 
 const SEEN = 1;
 const KEY_BYTES_START = 1 << 16;
@@ -138,5 +138,8 @@ export function withSnapshotKeys<T>(
   revision: number,
   work: (keys: SnapshotKeys) => Promise<T>,
 ): Promise<T> {
-  return readDatabase(options, (reader) => work(new SnapshotKeys(reader, revision)));
+  return readDatabase(options, (reader, file) => {
+    checkChecksum(file, options.path);
+    return work(new SnapshotKeys(reader, revision));
+  });
 }

@@ -18,6 +18,7 @@ import {
 import { type LogRun, runEntries } from "../../core/wal/index.ts";
 import { isOwnStore } from "../check/check-store.ts";
 import type { OtherSources } from "../salvage/salvage-store.ts";
+import { refuseContradiction } from "./contradiction.ts";
 import type { FoundStore, Remains } from "./inspect-data-dir.ts";
 
 export interface Plan extends RecoveryPlan<FoundStore, LogRun> {
@@ -47,6 +48,7 @@ export interface Recovery {
 /** Throws an `OperatingError` if nothing can be recovered, or the directories are of several clusters or timelines. */
 export function chooseRecovery(disk: Disk, all: readonly Remains[], maySalvage: boolean): Recovery {
   refuseStrangers(all);
+  refuseContradiction(disk, all);
   const runs = all.flatMap((remains) => remains.runs);
   // Of equal stores, that of the most up-to-date member is used, so that one directory is enough.
   const ranked = all.toSorted((a, b) => compareEnds(b.end ?? NO_ENTRY, a.end ?? NO_ENTRY));
@@ -67,13 +69,22 @@ export function chooseRecovery(disk: Disk, all: readonly Remains[], maySalvage: 
   const voters = votersOf(members);
   const canStart = ({ id }: Member): boolean =>
     all.some((each) => each.identity?.member === id && each.end && each.problems.length === 0);
+  // An old copy of a member's directory shows nothing about what that member has acknowledged since.
+  const mayBeLater = all.some(({ stores }) =>
+    stores.some(
+      (store) => store !== plan.store && (!store.hasPosition || store.index > plan.end.index),
+    ),
+  );
   return {
     plan,
     source: used.at(-1) as Remains,
     used: [...new Set(used)],
     members,
     commit,
-    isComplete: commit <= plan.end.index && hasAllCommitted(plan.end, witnesses, configurations),
+    isComplete:
+      !mayBeLater &&
+      commit <= plan.end.index &&
+      hasAllCommitted(plan.end, witnesses, configurations),
     dropped: runs
       .filter((run) => run.last > run.base && compareEnds(endOf(run), plan.end) > 0)
       .map((run) => ({ run, from: Math.min(run.last, Math.max(run.base, plan.end.index) + 1) })),

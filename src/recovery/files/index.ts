@@ -39,3 +39,4 @@ export {
   uploadName,
   writeRecord,
 } from "./backup-records.ts";
+export { compressionOf } from "./compression.ts";

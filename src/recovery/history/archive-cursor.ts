@@ -44,7 +44,9 @@ export class ArchiveCursor {
   async open(source: ArchiveSource, directory: string): Promise<Replayed> {
     await this.close();
     this.#disk.removeTree(directory);
-    const { replay, target } = await openReplay(this.#disk, source, directory, this.#report);
+    const { replay, target } = await openReplay(this.#disk, source, directory, this.#report, {
+      isTemporary: true,
+    });
     this.#opened = { replay, source };
     return target;
   }

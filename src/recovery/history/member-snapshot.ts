@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { randomUUID } from "node:crypto";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import { DiskError, type DiskFile } from "../../base/contracts/disk.ts";
 import type { Reporter } from "../../base/contracts/reporter.ts";
-import { FILE_MODE } from "../../base/file-modes.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { siBytes } from "../../base/si-bytes.ts";
 import { type Client, RpcError, snapshotStream, snapshotTimeoutMs } from "../../client/index.ts";
 import { diskSpace } from "../../platform/disk-space.ts";
+import { namelessFile } from "../../platform/nameless-file.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 
 /** The temporary directory may be on the member's own volume, which must not fill up. */
@@ -35,9 +33,7 @@ export async function memberSnapshot(
   try {
     const asking = { deadlineMs: Date.now() + patienceMs, repeatable: true, isOptional: true };
     const { dbSize } = await client.call(MaintenanceService.status, {}, asking);
-    const path = join(directory, `etcdx-history-${randomUUID()}`);
-    file = disk.open(path, "create-exclusive", FILE_MODE);
-    disk.removeFile(path);
+    file = namelessFile(disk);
     const { usedBytes, limitBytes } = diskSpace(directory);
     if (limitBytes - usedBytes < FREE_SPACE_FACTOR * dbSize) {
       file.close();

@@ -121,7 +121,7 @@ async function* watchOnce(
 
 /** The `quietMs` that this server needs. */
 export async function quietMsOf(client: Client, options: CallOptions): Promise<number> {
-  const optional = { ...options, repeatable: true, isOptional: true };
+  const optional = { ...options, isOptional: true };
   const status = client.call(MaintenanceService.status, {}, optional);
   // Later releases may show their status only to root.
   const { version = "" } = (await status.catch(() => undefined)) ?? {};

@@ -10,6 +10,7 @@ import { readSmallFile } from "../../base/small-file.ts";
 import {
   type Base,
   continues,
+  isRecordedTerm,
   type Position,
   SegmentIndex,
   type TimelineId,
@@ -180,8 +181,9 @@ function positionInFile(file: ByteSource, backup: BackupInfo, segments: SegmentI
   const position = databasePosition(reader);
   if (backup.record !== undefined) return { ...position, timeline: backup.record.timeline };
   const members = reader.bucket("members");
+  // The segments of `etcdx backup` have an ID of their own, which is no member's.
   const isMember = (id: bigint): boolean =>
-    members?.get(Buffer.from(id.toString(16))) !== undefined;
+    isRecordedTerm(position.term) || members?.get(Buffer.from(id.toString(16))) !== undefined;
   return { ...position, timeline: timelineOf(position, backup.unixMs ?? 0, isMember, segments) };
 }
 

@@ -2,34 +2,25 @@
 
 import { resolve } from "node:path";
 import { isBucketUrl } from "../../base/bucket-url.ts";
-import { type Disk, DiskError } from "../../base/contracts/disk.ts";
+import { type Disk, DiskError, type DiskFile } from "../../base/contracts/disk.ts";
 import { errorText } from "../../base/error-text.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { BucketFailure, CorruptFile } from "../../store-conversion/errors.ts";
-import { isEncryptedFile } from "../files/index.ts";
+import { compressionOf, isEncryptedFile } from "../files/index.ts";
+import { chunksOf, unpacked } from "./unpacking.ts";
 
-const CHUNK_BYTES = 1024 * 1024;
+/** Of an unpacked snapshot. etcd suggests at most 8 GiB. */
+const UNPACKED_BYTES_MAX = 256 * 1024 ** 3;
+/** Where a database has the magic number of bbolt. */
+const BOLT_MAGIC = { offset: 16, bytes: Buffer.from("edda0ced", "hex") };
 
 /** The bytes of a file, or of an object in a bucket. */
 async function* storedBytes(disk: Disk, path: string): AsyncGenerator<Uint8Array> {
   if (isBucketUrl(path)) return yield* (await import("./bucket-listing.ts")).objectBytes(path);
   const file = disk.open(resolve(path), "read");
   try {
-    for (let at = 0; at < file.size(); at += CHUNK_BYTES) yield file.read(at, CHUNK_BYTES);
-  } finally {
-    file.close();
-  }
-}
-
-async function writeCopy(disk: Disk, path: string, chunks: AsyncIterable<Uint8Array>) {
-  const file = disk.open(path, "create-exclusive", FILE_MODE);
-  try {
-    let at = 0;
-    for await (const chunk of chunks) {
-      file.write(chunk, at);
-      at += chunk.length;
-    }
+    yield* chunksOf(file);
   } finally {
     file.close();
   }
@@ -66,6 +57,79 @@ export async function* plainBytes(
   }
 }
 
+/** Whether `plainFile` has anything to do. */
+export function needsCopy(disk: Disk, path: string): boolean {
+  if (isBucketUrl(path)) return true;
+  const file = disk.open(resolve(path), "read");
+  try {
+    return isEncryptedFile(file) || readableCompression(file) !== undefined;
+  } finally {
+    file.close();
+  }
+}
+
+function readableCompression(file: DiskFile) {
+  const name = compressionOf(file)?.name;
+  return name === "gzip" || name === "zip" || name === "zstd" ? name : undefined;
+}
+
+/**
+ * Downloads, decrypts and unpacks a snapshot. The caller closes the result.
+ * @param create makes an empty file; it is called at most twice, and the last file is the result
+ */
+export async function plainFile(
+  disk: Disk,
+  path: string,
+  identities: readonly string[],
+  create: () => DiskFile,
+): Promise<DiskFile> {
+  let file = isBucketUrl(path) ? undefined : disk.open(resolve(path), "read");
+  if (file === undefined || isEncryptedFile(file)) {
+    file?.close();
+    file = await filled(create(), plainBytes(disk, path, identities));
+  }
+  const format = readableCompression(file);
+  if (format === undefined) return file;
+  try {
+    return await filled(create(), databaseOnly(unpacked(format, file)));
+  } catch (cause) {
+    if (cause instanceof DiskError) throw cause;
+    throw new CorruptFile(`cannot unpack ${path} (${format}): ${errorText(cause)}`, { cause });
+  } finally {
+    file.close();
+  }
+}
+
+async function filled(file: DiskFile, chunks: AsyncIterable<Uint8Array>): Promise<DiskFile> {
+  try {
+    let at = 0;
+    for await (const chunk of chunks) {
+      file.write(chunk, at);
+      at += chunk.length;
+    }
+    return file;
+  } catch (error) {
+    file.close();
+    throw error;
+  }
+}
+
+/** A small file can unpack to any size, so other content is rejected at its first bytes. */
+async function* databaseOnly(chunks: Promise<AsyncIterable<Uint8Array>>) {
+  const { offset, bytes } = BOLT_MAGIC;
+  let [head, size] = [Buffer.alloc(0), 0];
+  for await (const chunk of await chunks) {
+    const end = offset + bytes.length;
+    if (head.length < end) head = Buffer.concat([head, chunk]);
+    if (head.length >= end && !bytes.equals(head.subarray(offset, end)))
+      throw new OperatingError("its content is not a snapshot");
+    size += chunk.length;
+    if (size > UNPACKED_BYTES_MAX)
+      throw new OperatingError(`its content exceeds ${UNPACKED_BYTES_MAX / 1024 ** 3} GiB`);
+    yield chunk;
+  }
+}
+
 /** The path of a snapshot as a plain file: its own, or `copy`, which is then written. */
 export async function plainSnapshot(
   disk: Disk,
@@ -73,12 +137,12 @@ export async function plainSnapshot(
   identities: readonly string[],
   copy: string,
 ): Promise<string> {
-  if (!isBucketUrl(path)) {
-    const source = disk.open(resolve(path), "read");
-    const isPlain = !isEncryptedFile(source);
-    source.close();
-    if (isPlain) return resolve(path);
-  }
-  await writeCopy(disk, copy, plainBytes(disk, path, identities));
+  if (!needsCopy(disk, path)) return resolve(path);
+  const file = await plainFile(disk, path, identities, () => {
+    // A decrypted file stays open while it is unpacked.
+    disk.removeTree(copy);
+    return disk.open(copy, "create-exclusive", FILE_MODE);
+  });
+  file.close();
   return copy;
 }

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { closeSync, openSync, readSync } from "node:fs";
+import { readLimitedFile } from "../../base/limited-file.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { systemErrorText } from "../../base/system-error.ts";
 import { fileText } from "../../base/text-encoding.ts";
 import { ageKeyKind } from "../../platform/age-keys.ts";
 
-const FILE_BYTES_MAX = 1024 * 1024;
 const STDIN = ["-", "/dev/stdin"];
 
 /** The private keys in an identity file of age; none for an empty path. Errors never quote it. */
@@ -26,20 +25,10 @@ export function readIdentities(path: string): string[] {
   throw new OperatingError(`${path} is not an identity file of age: ${cause}`);
 }
 
-/** Reads in sequence, since the file may be a pipe. */
 function textOf(path: string): string {
   try {
-    const bytes = Buffer.alloc(FILE_BYTES_MAX);
     // A socket, as ssh may pass, cannot be opened by its path.
-    const file = STDIN.includes(path) ? 0 : openSync(path, "r");
-    let length = 0;
-    try {
-      for (let count = 1; count > 0 && length < bytes.length; length += count)
-        count = readSync(file, bytes, length, bytes.length - length, null);
-    } finally {
-      if (file !== 0) closeSync(file);
-    }
-    return fileText(bytes.subarray(0, length));
+    return fileText(readLimitedFile(STDIN.includes(path) ? 0 : path));
   } catch (cause) {
     throw new OperatingError(`cannot read --identity ${path}: ${systemErrorText(cause)}`, {
       cause,

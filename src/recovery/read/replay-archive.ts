@@ -67,16 +67,21 @@ export async function replayArchive(
   return { replayed: target, store: join(directory, lmdbFormat.DATA_FILE) };
 }
 
-/** Replays to the target in a new directory. The caller can continue the replay, and closes it. */
+/**
+ * Replays to the target in a new directory. The caller can continue the replay, and closes it.
+ * @param isTemporary whether the store loses its name once it is open, so that not even a kill leaves it
+ */
 export async function openReplay(
   disk: Disk,
   source: ArchiveSource,
   directory: string,
   report: ReportProgress,
+  { isTemporary = false } = {},
 ): Promise<{ replay: Replay; target: Replayed }> {
   const { chain, skipped } = await importFirstIntact(disk, source, directory, report);
   const backend = await openLmdbBackend(directory);
   try {
+    if (isTemporary) disk.removeFile(join(directory, lmdbFormat.DATA_FILE));
     const replay = new Replay(backend, chain, source.catalog, report);
     let step: Awaited<ReturnType<Replay["step"]>>;
     do step = await replay.step(source.target);

@@ -50,3 +50,15 @@ test("the pattern of a key is printable, and matches only that key", () => {
     }),
   );
 });
+
+test.each([
+  ["payments/*", false],
+  ["/shop", false],
+  ["/shops/*", false],
+  ["/shop/", true],
+  ["/shop/payments/*", true],
+  ["*/payments/*", true],
+  ["/s?op/a", true],
+])("whether %s can match under /shop/", (pattern, expected) => {
+  expect(new KeyPattern(pattern).canMatchUnder("/shop/")).toBe(expected);
+});

@@ -49,7 +49,7 @@ export interface Step {
   readonly modRevision: number;
   /** Whether the key stays deleted, although `--deleted` would bring it back. */
   readonly staysDeleted: boolean;
-  /** The revision at which the mistake changed the key; 0 if it did not, or if the key is gone. */
+  /** The revision at which the mistake changed the key; 0 if it did not, or if the key has been deleted since. */
   readonly mistakeRevision: number;
   readonly action: Action;
   readonly reason: string | undefined;
@@ -92,7 +92,9 @@ function stepOf(
   const staysDeleted = now === undefined && decision.action === "keep" && !lacksLease && !isLock;
   const { revision: firstRevision = 0 } = change.first ?? {};
   const isMistake = !isDeletedOnly && firstRevision <= facts.changes.untilRevision;
-  const mistakeRevision = isMistake && (now || isWrite(decision)) ? firstRevision : 0;
+  // A key that was created anew after the mistake has nothing of it.
+  const hasLasted = now !== undefined && now.createRevision <= facts.changes.untilRevision;
+  const mistakeRevision = isMistake && hasLasted ? firstRevision : 0;
   const modRevision = now?.modRevision ?? 0;
   const step = { name, before, modRevision, staysDeleted, mistakeRevision, ...decision };
   return isWrite(step) && isLock ? { ...step, action: "skip", reason: LOCK } : step;

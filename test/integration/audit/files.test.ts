@@ -105,7 +105,7 @@ test("the search merges members and rotated files, however they were saved", asy
   writeFileSync(b, `\ufeff${second}`, "utf16le");
   const seconds = async (...words: string[]): Promise<string> => {
     const { stdout } = await search(b, `${a}.000001.gz`, a, "-w", "json", ...words);
-    return [...stdout.matchAll(/:0(\d)\.000Z/g)].map(([, digit]) => digit).join("");
+    return [...stdout.matchAll(/"time":"[^"]*:0(\d)\.000Z/g)].map(([, digit]) => digit).join("");
   };
   expect(await seconds()).toBe("12345");
   expect(await seconds("--key=/app/x")).toBe("134");
@@ -115,7 +115,10 @@ test("the search merges members and rotated files, however they were saved", asy
   expect(await seconds("--rev=7")).toBe("1");
   expect(await seconds("--since=2027-01-31T09:00:02Z", "--until=2027-01-31T09:00:03Z")).toBe("23");
   expect((await search(a)).stdout).toContain('user="al\\x1bice"');
-  expect((await search(b, "--key=none")).stderr).toContain("member b dropped 12 records");
+  expect(await search(b, "--key=none", "-w", "json")).toMatchObject({
+    code: 7,
+    stdout: expect.stringMatching(/^{"incomplete":.*member b dropped 12 records/m),
+  });
   writeFileSync(b, "a server log\n");
   for (const [words, message] of [
     [[b], "has no audit records"],

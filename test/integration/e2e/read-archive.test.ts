@@ -92,26 +92,27 @@ test("each reader reaches any archived revision or time without a cluster", asyn
   });
 });
 
-test("diff --at is exact, and still accepts a time that only a backup serves", async () => {
+test("diff --at is exact, and uses a backup only if there is no archive", async () => {
   const { ctl, directory, times } = await sixWrites();
   const diff = (time = "") => ctl("diff", "/p/", "--from", directory, "--at", time);
   expect(await diff(times[3])).toMatchObject({
     stdout: "~ /p/a\n- /p/b\n0 added, 1 changed, 1 deleted from revision 3 to 7\n",
   });
   expect(await diff("2999-01-01")).toMatchObject({
-    stdout: "0 added, 0 changed, 0 deleted from revision 7 to 7\n",
-    stderr: expect.stringMatching(/^Warning: the archive lacks .* starts from revision 7 /),
+    code: 1,
+    stderr: expect.stringContaining("the nearest recoverable point is revision 7 "),
   });
   writeFileSync(segmentOf(directory, 2), "corrupt");
   expect(await diff(times[3])).toMatchObject({
-    stdout: expect.stringContaining("from revision 1 to 7"),
-    stderr: expect.stringMatching(/is corrupt.* starts from the backup /),
+    code: 1,
+    stdout: "",
+    stderr: expect.stringContaining("is corrupt"),
   });
   rmSync(join(directory, "archive"), { recursive: true });
   expect(await diff(times[3])).toMatchObject({ code: 0, stderr: "" });
 });
 
-test("history continues after a gap, and fails after a corrupt segment", async () => {
+test("history continues after a gap or a corrupt segment, and says what it lacks", async () => {
   const first = await sixWrites();
   const { directory, read } = first;
   await first.stop();
@@ -130,13 +131,13 @@ test("history continues after a gap, and fails after a corrupt segment", async (
 
   writeFileSync(segment, "corrupt");
   const corrupt = await read("history /p/a");
-  expect([corrupt.code, revisions(corrupt)]).toEqual([1, ["2", "7", "8"]]);
-  expect(corrupt.stderr).toMatch(/Error: the list is incomplete: .* is corrupt/);
+  expect([corrupt.code, revisions(corrupt)]).toEqual([7, ["2", "7", "8"]]);
+  expect(corrupt.stderr).toMatch(/^Incomplete: .* are unknown: .* is corrupt/);
   rmSync(segment);
   const gap = await read("history /p/a");
-  expect([gap.code, revisions(gap)]).toEqual([0, ["2", "7", "8"]]);
+  expect([gap.code, revisions(gap)]).toEqual([7, ["2", "7", "8"]]);
   expect(gap.stderr).toMatch(
-    /^Warning: the changes in revisions 4 to 7 are unknown: the archive has a gap/,
+    /^Incomplete: the changes in revisions 4 to 7 are unknown: the archive has a gap/,
   );
   expect((await read("history /p/b")).stderr).toContain("the key was deleted in those revisions");
   expect((await read("history --prefix /p/ --since 5")).stderr).toContain(
@@ -152,9 +153,8 @@ test("an archive that is missing or encrypted gives its cause, and an undo chang
   await member.archived(await member.etcd.put("/p/a", "bad"));
   const undo = `undo --prefix /p/ --to ${good} --dry-run --from ${member.directory}`;
   expect(await member.ctl(...undo.split(" "))).toMatchObject({
-    code: 0,
-    stdout: expect.stringContaining("restore /p/a"),
-    stderr: expect.stringMatching(/^Warning: this undo uses only the cluster's .* set --identity/),
+    code: 1,
+    stderr: expect.stringMatching(/set --identity.* omit --from/),
   });
   await member.ctl("compaction", `${good + 1}`);
   const lines = [

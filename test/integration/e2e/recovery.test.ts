@@ -88,7 +88,7 @@ test("history, undo, du and diff work across the revisions that a restore skippe
     return stdout + stderr;
   };
   await ctl("del k");
-  expect(await ctl("undo k")).toBe("as of revision 3\n");
+  expect(await ctl("undo k")).toBe("Restored k to revision 3\n");
   const versions = `revision 3, version 2\ntwo\nrevision ${BUMP + 4}, deleted\nrevision ${BUMP + 5}, version 1\ntwo\n`;
   expect(await ctl("history k")).toBe(`${versions}oldest available revision: 3\n`);
   expect(await ctl("du --history")).toBe("9\t1\t5\t.\n");

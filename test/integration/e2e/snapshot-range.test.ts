@@ -59,7 +59,7 @@ test("random ranges of a snapshot equal the server's", async () => {
     // With a target but no order, etcd applies the limit before it sorts. `get --snapshot` sorts all pairs.
     if (request.sortOrder === 0 && request.sortTarget !== 0 && request.limit > 0) continue;
     const served = await client.unary(KVService.range, request);
-    const stored = await withSnapshot(path, request.revision ?? 0, (keys) =>
+    const stored = await withSnapshot(path, [], request.revision ?? 0, (keys) =>
       rangeOf(keys, request),
     );
     expect(plain(stored), JSON.stringify(request)).toEqual(plain(served));

@@ -76,7 +76,7 @@ test("a restore replaces its source, exceeds its revisions, and is in doubt afte
   );
   expect(await (await restored(...from, "--to=2")).etcd.put("k", "")).toBe(2 * BUMP + 3);
   expect((await restore(...from, "--to=2", `--bump-revision=${BUMP}`)).stderr).toContain(
-    `--bump-revision ${2 * BUMP} instead`,
+    `--bump-revision ${2 * BUMP}\nNothing was changed`,
   );
 
   await vi.waitFor(
@@ -179,8 +179,8 @@ test("a restore says what it has replayed, and accepts the times that are printe
   });
 
   for (const { path } of segmentsIn(directory)) renameSync(path, `${path}.gz`);
-  expect((await restore(...from, "--to=latest")).stderr).toMatch(
-    /Applied 0 .*\nWarning: the result is the backup alone.*\nWarning: ignored \d+ renamed/,
+  expect((await restore(...from, "--to=latest", "--force")).stderr).toMatch(
+    /^Overridden by --force: .* may have later writes.*\nApplied 0 /s,
   );
 });
 
@@ -197,24 +197,26 @@ test("a time that a member's clock showed twice is rejected", async () => {
   );
 });
 
-test("undo reaches a mistake before a restore with --timeline, and warns of a time in a busy prefix", async () => {
+test("undo reaches a mistake before a restore with --timeline, and refuses a time in a busy prefix", async () => {
   const { etcd, ctl, directory, archived, stop } = await archivedMember();
   await etcd.put("/app/a", "1");
   await archived(await etcd.put("/app/b", "1"));
   const time = (segmentsIn(directory).at(-1)?.unixMs ?? 0) + 1;
   await vi.waitFor(() => expect(Date.now()).toBeGreaterThan(time), PATIENCE);
   await etcd.put("/app/good", "1");
-  await ctl("del", "/app/a", "/app/c");
+  await ctl("del", "--range", "/app/a", "/app/c");
   const last = await etcd.put("/other", "1");
   await ctl("compaction", String(last));
   await archived(last);
   const undo = ["undo", "--prefix", "/app/", "--from", directory];
   expect((await ctl(...undo, "--to", new Date(time).toISOString(), "--dry-run")).stderr).toMatch(
-    /^Warning: .* revision 4, which may not be the mistake.* with 2 keys; .* --to 4\n/,
+    /^Error: .* revision 4, may not be the mistake.* with 2 keys; .* --to 4\./,
   );
   await stop();
   const next = await restored("--from", directory, "--to=latest");
-  const timeline = /--timeline (\S+)/.exec((await next.ctl(...undo, "--to=4", "--yes")).stderr)?.[1];
+  const timeline = /--timeline (\S+)/.exec(
+    (await next.ctl(...undo, "--to=4", "--yes")).stderr,
+  )?.[1];
   const { code, stderr } = await next.ctl(...undo, "--to=4", "--yes", `--timeline=${timeline}`);
   expect([code, await next.values("/app/")], stderr).toEqual([0, "/app/a=1 /app/b=1 /app/good=1"]);
 });

@@ -192,7 +192,7 @@ test("a key whose lease the user may not use is skipped, and the others are rest
   await all(member, "user add ann:pw", "user grant-role ann p", "auth enable");
   const undo = "undo --prefix /p/ --to 4 --yes";
   const { code, stdout, stderr } = await member.ctl(...undo.split(" "), "--user=ann:pw");
-  expect([code, stderr]).toEqual([1, expect.stringContaining("repeat this as root")]);
+  expect([code, stderr]).toEqual([7, expect.stringContaining("repeat this as root")]);
   expect(stdout).toMatch(/skip {4}\/p\/a \(permission denied.*\nDone: 1 restored/);
   await all(member, `${undo} --user=root:pw`);
   expect(await member.values("/p/", "--user=ann:pw")).toBe("/p/a=1 /p/b=1");

@@ -69,11 +69,13 @@ test("the default revision is the first that changed a selected key, and a patte
   await write(member, "put /p/jobs/1 new", "put /p/a,b bad");
   const { stdout, stderr } = await run(
     member,
-    `undo --prefix /p/ --to ${to} --match /p/a,* --exclude jobs --yes`,
+    `undo --prefix /p/ --to ${to} --match /p/a,* --exclude /p/job --yes --force`,
   );
   expect(await member.values("/p/")).toBe("/p/a,b=good /p/jobs/1=new");
   expect(stdout).toContain("The selection leaves out 1 changed key.\n");
-  expect(stderr).toMatch(/^Warning: --exclude jobs applies to none of the changed keys; .*\n$/);
+  expect(stderr).toMatch(
+    /^Overridden by --force: --exclude \/p\/job applies to no changed or existing key; .*\n$/,
+  );
 });
 
 test("a kept key that the mistake has changed gets a command that reverts only it", async () => {
@@ -97,10 +99,10 @@ test("a kept key that the mistake has changed gets a command that reverts only i
   const undo = `undo --prefix /p/ --to ${to} --until ${until}`;
   const { code, stdout, stderr } = await run(member, `${undo} --yes`);
   expect([code, stdout]).toEqual([
-    0,
+    7,
     expect.stringContaining(`keep    /p/web (written at revision ${until + 1})\n`),
   ]);
-  expect(stderr.match(/(?<=^Warning: ).*?(?=, and is kept)/gm)).toEqual([
+  expect(stderr.match(/(?<=^Incomplete: ).*?(?=, and is kept)/gm)).toEqual([
     `/p/it's\\t* was changed at revision ${to + 2}`,
     `/p/web was changed at revision ${to + 1}`,
   ]);
@@ -125,8 +127,10 @@ test("--until takes a time, from a member or from the archive, and a tie gives n
     expect(stdout).toMatch(
       /^restore \/p\/a\nrestore \/p\/b\nkeep {4}\/p\/c .*use --until 6 instead/s,
     );
-    for (const warning of [stderr, (await run(member, undo)).stderr])
-      expect(await listed(warning)).toMatch(/^5 .*\/p\/a\n6 .*\/p\/b\n7 .*\/p\/c\n/);
+    expect(stderr).toBe("");
+    const [doubt = ""] = (await run(member, undo)).stderr.split("\nNothing");
+    expect(doubt).not.toContain("largest");
+    expect(await listed(doubt)).toMatch(/^5 .*\/p\/a\n6 .*\/p\/b\n7 .*\/p\/c\n/);
   }
 });
 
@@ -188,12 +192,12 @@ test("after a restore, --deleted keeps to an --until that is the archive's last 
     .replace(`--until ${to + 1}`, `--until ${to + 2}`)
     .replace("--yes", "--dry-run");
   const { stderr } = await run(member, `${later} --timeline ${timeline}`);
-  expect(stderr).toContain(`to leave them deleted, use --until ${to + 1}\n`);
+  expect(stderr).toContain(`to leave them deleted, use --until ${to + 1},`);
   await write(member, `${undo} --timeline ${timeline}`);
   expect(await member.values("/p/")).toBe("/p/a=good");
 });
 
-test("an undo uses the cluster's history if the rest of the archive does not fit into a temporary file", async () => {
+test("an undo changes nothing if the rest of the archive does not fit into a temporary file", async () => {
   const member = await archivedMember();
   const to = await write(member, "put /p/a good");
   const large = Array.from({ length: 32 }, (_, at) => `put /large/${at} ${"v".repeat(1_000_000)}`);
@@ -201,9 +205,8 @@ test("an undo uses the cluster's history if the rest of the archive does not fit
   const [node = "", program = ""] = etcdxCommand().words;
   const undo = `ctl undo --prefix /p/ --to ${to} --from ${member.directory} --endpoints ${member.clientUrl} --yes`;
   const limited = ["--fsize=6000000", node, program, ...undo.split(" ")];
-  const { stderr } = await promisify(execFile)("prlimit", limited);
-  expect(stderr).toContain("could not be compared with the archive");
-  expect(await member.values("/p/")).toBe("/p/a=good");
+  await expect(promisify(execFile)("prlimit", limited)).rejects.toMatchObject({ code: 1 });
+  expect(await member.values("/p/")).toBe("");
 });
 
 test.each([
@@ -229,7 +232,7 @@ test("a selection that matches nothing leaves out every changed key", async () =
   const member = await connected();
   const to = await write(member, "put /p/a 1");
   await write(member, "put /p/a 2", "put /p/b 1");
-  const { stdout } = await run(member, `undo --prefix /p/ --to ${to} --match a`);
+  const { stdout } = await run(member, `undo --prefix /p/ --to ${to} --match /p/c`);
   expect(stdout).toContain("The selection leaves out 2 changed keys.");
 });
 

@@ -44,19 +44,19 @@ test.each([util, etcdutl])(
   },
 );
 
-test("a missing hash is a warning", async () => {
+test("a missing hash gives exit code 7", async () => {
   const path = fileOf(snapshot.subarray(0, -32));
   expect(await runOwn(util, ["snapshot", "status", path])).toMatchObject({
-    code: 0,
-    stderr: expect.stringMatching(/^Warning: .* has no sha256 at its end/),
+    code: 7,
+    stderr: expect.stringMatching(/^Incomplete: .* has no sha256 at its end/),
   });
   expect((await run(`etcdctl snapshot status ${path}`)).stderr).toContain("has no sha256");
 });
 
-test.each(["status", "restore"])("snapshot %s names a compressed file", async (command) => {
+test.each(["status", "restore"])("etcdutl snapshot %s names a compressed file", async (command) => {
   const path = fileOf(gzipSync(snapshot));
   const target = command === "restore" ? ["--data-dir", `${path}.etcd`] : [];
-  expect(await runOwn(util, ["snapshot", command, path, ...target])).toMatchObject({
+  expect(await runOwn(etcdutl, ["snapshot", command, path, ...target])).toMatchObject({
     code: 1,
     stderr: expect.stringContaining(`${path} is compressed (gzip); unpack it with gunzip first`),
   });

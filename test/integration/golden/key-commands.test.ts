@@ -164,7 +164,11 @@ describe.each(commands)("on $name", (command) => {
     let transcript = "";
     for (const line of lines) {
       const { code, stdout, stderr } = await runOn(server, line.replace("@", snapshot));
-      const output = masked(stdout + stderr, server, snapshot);
+      // Only etcdx knows the times of revisions.
+      const output = masked(stdout + stderr, server, snapshot).replace(
+        /^(revision \d+, .*), \d{4}-.*$/gm,
+        "$1",
+      );
       transcript += `$ ${line}\n${output}${code === 0 ? "" : `exit ${code}\n`}\n`;
     }
     if (writes) writeFileSync(golden, transcript, "latin1");
@@ -173,7 +177,7 @@ describe.each(commands)("on $name", (command) => {
 
   test("what was dumped can be loaded, again and again", async () => {
     const before = await runOn(server, "dump");
-    await runOn(server, "del  --prefix");
+    await runOn(server, "del  --from-key");
     const stdin = before.stdout;
     const count = stdin.split("\n").length - 1;
     const first = await runOn(server, "load", { stdin });

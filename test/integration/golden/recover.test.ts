@@ -267,13 +267,27 @@ test("a corrupt store is salvaged only on request, with its WAL, and is not chan
   expect(readFileSync(path).equals(flipped)).toBe(true);
   const page = row - (row % 4096);
   writeFileSync(path, intact.fill(0, page, page + 4096));
-  expect(await succeed("recover D/n0 --salvage --data-dir D/other")).toContain(
-    "Its earlier revisions are incomplete, and are marked as compacted.",
-  );
+  expect(await run("recover D/n0 --salvage --data-dir D/other")).toMatchObject({
+    code: 7,
+    stdout: expect.stringContaining(
+      "Its earlier revisions are incomplete, and are marked as compacted.",
+    ),
+  });
   for (const made of ["D/made", "D/other"]) {
     expect(await newKeysIn(made)).toEqual(["new1"]);
     await succeed(`check --data-dir ${made}`);
   }
+});
+
+test("directories of two clusters with the same IDs are refused", async () => {
+  await makeMember(0, 3, ["new1"]);
+  await makeMember(1, 3, ["new2", "new3"]);
+  expect(await run("recover D/n0 D/n1 --force --data-dir D/made")).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(
+      /have different entries at index \d+, so they are of two clusters/,
+    ),
+  });
 });
 
 test("logs outside the data directories are named in the same order", async () => {

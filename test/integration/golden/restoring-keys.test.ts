@@ -30,7 +30,7 @@ test("undo restores the lease together with the value", async () => {
   const lease = await grant();
   await run("put u1 good");
   await run(`put u1 bad --lease ${lease}`);
-  expect(await run("undo u1 --dry-run")).toMatch(/^as of revision \d+ \(dry run\)\n$/);
+  expect(await run("undo u1 --dry-run")).toMatch(/^Would restore u1 to revision \d+\n$/);
   expect(await stored("u1")).toEqual({ key: "u1", value: "bad", lease });
   await run("undo u1");
   expect(await stored("u1")).toEqual({ key: "u1", value: "good" });

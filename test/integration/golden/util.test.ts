@@ -65,7 +65,7 @@ const ANSWERS: readonly string[] = ["new.db", "old.db"].flatMap((file) =>
 
 const OTHERS: readonly string[] = [
   "version",
-  "version more words -w nothing",
+  "version -w nothing",
   "snap stat new.db",
   "hashkv new.db --rev 25",
   "hashkv new.db --rev=20 -w json",
@@ -105,7 +105,7 @@ describe.runIf(etcdutl !== undefined)("beside genuine etcdutl", () => {
     expect(await ours(words)).toEqual(await genuine(words));
   });
 
-  // Ignores the commands and the flag that only we have.
+  // Ignores the commands and the flags that only we have.
   test.each(["|", "snap|", "snapshot |", "hashkv --|", "hashkv -|", "-|", "completion |", "-w |"])(
     "completion offers the same behind %s",
     async (line) => {
@@ -113,7 +113,7 @@ describe.runIf(etcdutl !== undefined)("beside genuine etcdutl", () => {
       const [mine, other] = [await ours(words), await genuine(words)];
       const ofBoth = (text: string) =>
         text.replace(
-          /^(?:audit|check|db|export|list|prune|recover|statefulset|wal|--data-dir)\n/gm,
+          /^(?:audit|check|db|export|list|prune|recover|statefulset|wal|--data-dir|--identity)\n/gm,
           "",
         );
       expect(ofBoth(mine.stdout)).toBe(ofBoth(other.stdout));
@@ -157,11 +157,11 @@ describe("a look into a database", () => {
     expect(outcome.stdout.split("\n").slice(0, -1)).toEqual(buckets.split(" "));
   });
 
-  test("warns about an output format that it does not have", async () => {
-    const plain = await ours(["db", "list-bucket", "new.db"]);
+  test("rejects an output format that it does not have", async () => {
     expect(await ours(["db", "list-bucket", "new.db", "-w", "json"])).toEqual({
-      ...plain,
-      stderr: "Warning: util db prints only text; remove --write-out\n",
+      code: 128,
+      stdout: "",
+      stderr: "Error: util db prints only text; remove --write-out\n",
     });
   });
 

@@ -79,20 +79,16 @@ test.each(withArchive)("both timelines of a wiped member of %s are restored", as
 
 test.each(withArchive)("a search finds the records of the audit log of %s", async (release) => {
   const file = join(unpacked("backups", release), "audit.log");
-  const found = await output(
-    utilProgram,
-    "audit",
-    "search",
-    file,
-    "--key=archived/2",
-    "-w",
-    "json",
-  );
+  const words = ["audit", "search", file, "--key=archived/2", "-w", "json"];
+  const { code, stdout } = await runOwn(utilProgram, words);
+  const found = stdout.trimEnd().split("\n");
+  // The member was killed once.
+  expect([code, found.pop()]).toEqual([7, expect.stringContaining("did not close its log")]);
   const stored = readFileSync(file, "utf8").split("\n");
   const expected = stored.filter((line) => line.includes('"archived/2"'));
   expect(expected).toHaveLength(2);
   const parsed = (lines: string[]) => lines.map((line) => JSON.parse(line));
-  expect(parsed(found.trimEnd().split("\n"))).toEqual(parsed(expected));
+  expect(parsed(found)).toEqual(parsed(expected));
 });
 
 test.each(withDoctor)("the bundle of %s opens whole, and shows its alarm", async (release) => {

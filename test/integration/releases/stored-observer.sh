@@ -27,7 +27,7 @@ eventually "ctl endpoint health"
 ctl member update observer --peer-urls "$PEER_2"
 eventually "grep 'made a backup' observer.log"
 ctl put later 1
-ctl compaction --physical
+ctl compaction --physical latest
 eventually "equal 2"
 hash=$(hash_of "$CLIENT_1")
 eventually '[ "$(restored_hash latest)" = "$hash" ]'

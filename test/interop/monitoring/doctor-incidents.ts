@@ -295,7 +295,7 @@ async function onSmallDisk(freeMib: number, isCompacted: boolean) {
     args: [`--data-dir=${disk.path}/data`, `--wal-dir=${tempDir()}/wal`],
     async cause(monitored: MonitoredCluster): Promise<void> {
       await putHistory(monitored, 80, 240);
-      if (isCompacted) await monitored.operator.ctl("compaction --physical");
+      if (isCompacted) await monitored.operator.ctl("compaction --physical latest");
       await commitStore(monitored.cluster);
       await disk.fill(freeMib * MIB);
     },
@@ -326,7 +326,7 @@ async function withDiskAlarm(
           await client.unary(KVService.txn, { success });
         }
       });
-      if (isCompacted) await monitored.operator.ctl("compaction --physical");
+      if (isCompacted) await monitored.operator.ctl("compaction --physical latest");
       await commitStore(monitored.cluster);
       // Free pages count for up to 40 of the 80 MiB that a member needs.
       await disk.fill((isCompacted ? 35 : 60) * MIB);
@@ -369,7 +369,7 @@ const ofSpace: readonly Incident[] = [
           await monitored.put("/a/hot", BLOCK);
           await commitStore(monitored.cluster);
         }
-        await monitored.operator.ctl("compaction --physical");
+        await monitored.operator.ctl("compaction --physical latest");
       },
       follow: ({ operator }) => operator.remedy("fragmented", "defrag"),
     }),
@@ -391,7 +391,7 @@ const ofSpace: readonly Incident[] = [
     shows: SHOWS.disks,
     setUp: async () => ({
       ...(await onSmallDisk(70, false)),
-      follow: ({ operator }) => operator.ctl("compaction --physical"),
+      follow: ({ operator }) => operator.ctl("compaction --physical latest"),
     }),
   },
   {
@@ -444,7 +444,7 @@ const ofSpace: readonly Incident[] = [
         async cause(monitored) {
           for (let round = 0; round < 10; round++) {
             await putHistory(monitored, 0, 100);
-            await monitored.operator.ctl("compaction --physical");
+            await monitored.operator.ctl("compaction --physical latest");
           }
           await disk.fill(85 * MIB);
         },
@@ -459,7 +459,7 @@ const ofSpace: readonly Incident[] = [
     shows: SHOWS.disks,
     setUp: () =>
       withDiskAlarm(false, async (monitored) => {
-        await monitored.operator.ctl("compaction --physical");
+        await monitored.operator.ctl("compaction --physical latest");
         await monitored.operator.remedy("nearly full disk", "defrag");
         await monitored.operator.remedy("alarm NOSPACE", "alarm disarm");
         await monitored.put("k");

@@ -331,7 +331,7 @@ const ofSpace: readonly Incident[] = [
       cause: (monitored) => expect(putBlocks(monitored, 20)).rejects.toThrow("/a/"),
       async follow({ operator }) {
         await operator.ctl("del --prefix /a/");
-        await operator.ctl("compaction --physical");
+        await operator.ctl("compaction --physical latest");
       },
     }),
   },

@@ -63,7 +63,10 @@ spec:
         - {{ include "etcdx.flag" (list "to" ($restore.to | default "latest")) }}
         {{- end }}
         {{- with $restore.history }}
-        - {{ include "etcdx.flag" (list "history" .) }}
+        - {{ include "etcdx.flag" (list "timeline" .) }}
+        {{- end }}
+        {{- if and $isRestored $restore.force }}
+        - --force
         {{- end }}
         {{- if and $isRestored $restore.identitySecret }}
         - --identity=/etc/etcd/identity/key

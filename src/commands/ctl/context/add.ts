@@ -142,12 +142,13 @@ async function checkConnection(call: Call, options: ClientOptions): Promise<void
       client.close();
     }
   };
-  if (options.endpoints.length === 0) throw badArguments("--endpoints is empty");
-  const problems = (await Promise.all(options.endpoints.map(ask))).flat();
+  const endpoints = options.endpoints.filter((endpoint) => endpoint !== "");
+  if (endpoints.length === 0) throw badArguments("--endpoints is empty");
+  const problems = (await Promise.all(endpoints.map(ask))).flat();
   if (clusters.size === 0) {
     const text = `not saved: ${problems.join("; ")}\nTo save it without a test, add --check=false`;
     throw new CommandFailure(ExitCode.badConnection, text);
   }
   if (clusters.size > 1) throw badArguments("not saved: the endpoints are of different clusters");
-  for (const problem of problems) call.terminal.error(`Warning: ${problem}\n`);
+  for (const problem of problems) call.reporter.notice(problem);
 }

@@ -4,6 +4,7 @@ import { type Call, command } from "../../../cli/command.ts";
 import { connectionVariables } from "../../../cli/contexts/connection-source.ts";
 import { contextArgument, oneName, withRecords } from "../../../cli/contexts/context-call.ts";
 import { ContextStore } from "../../../cli/contexts/context-store.ts";
+import { forceFlag } from "../../../cli/failures/command-reporter.ts";
 import { badArguments } from "../../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../../cli/flags/flag.ts";
 
@@ -16,26 +17,33 @@ export const contextUse = command({
   examples: ["context use prod", "context use --none"],
   synopsis: "use <context>",
   args: { context: contextArgument },
-  flags: { none: boolFlag("have no current context") },
+  flags: { none: boolFlag("have no current context"), force: forceFlag },
   run,
 });
 
 function run(call: Call): Promise<number> {
-  const { values, positional, environment, terminal } = call;
+  const { values, positional, environment, reporter } = call;
   if (values.bool("none") && positional.length > 0) throw badArguments("--none takes no name");
   const name = values.bool("none") ? undefined : oneName(call);
   const store = new ContextStore(environment);
   return withRecords(call, (records) => {
     if (name !== undefined) store.read(name);
+    const variable = overridingVariable(environment, name);
+    if (variable !== undefined)
+      reporter.doubt(
+        `in this shell, ${variable} overrides the current context; run: unset ${variable}`,
+      );
     store.use(name);
     records.write(
       () => ({ name, current: name !== undefined }),
       () => [name === undefined ? "No context is current\n" : `The current context is ${name}\n`],
     );
-    const [variable] = environment["ETCDCTL_CONTEXT"]
-      ? ["ETCDCTL_CONTEXT"]
-      : connectionVariables(environment);
-    if (variable !== undefined)
-      terminal.error(`Warning: in this shell, ${variable} overrides it\n`);
   });
+}
+
+function overridingVariable(environment: Call["environment"], name: string | undefined) {
+  const named = environment["ETCDCTL_CONTEXT"];
+  if (named) return named === name ? undefined : "ETCDCTL_CONTEXT";
+  // A password alone is that of the context's user.
+  return name && connectionVariables(environment).find((each) => each !== "ETCDCTL_PASSWORD");
 }

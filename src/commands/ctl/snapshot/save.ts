@@ -9,6 +9,7 @@ import { PartFile } from "../../../cli/ctl/part-file.ts";
 import { pickSnapshotSource } from "../../../cli/ctl/snapshot-source.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../../cli/flags/flag.ts";
+import { rejectDash } from "../../../cli/flags/ignored-input.ts";
 import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
 import { type LogFields, logLine } from "../../../cli/terminal/log-line.ts";
 import { catchStopSignals } from "../../../cli/terminal/stop-signals.ts";
@@ -56,6 +57,7 @@ async function run(call: Call): Promise<number> {
     const text = "snapshot save expects one argument <filename>";
     throw badArguments(text);
   }
+  if (call.program.isExact !== true) rejectDash(path, "snapshot save");
   const session = await openSession(call);
   const isOne = session.options.endpoints.length === 1 || call.program.isExact === true;
   const options = isOne ? session.options : await pickSnapshotSource(session.options);

@@ -36,8 +36,12 @@ gzip. If several filters are set, a record must match all of them.`,
   args: { file: { name: "file", required: true, description: "a member's --audit-log" } },
   flags: {
     key: textFlag("show records of this key, and of ranges that contain it"),
-    prefix: textFlag("show records of keys with this prefix, and of ranges that contain one"),
-    user: textFlag("show records of this user; without authentication, of this certificate name"),
+    prefix: textFlag("show records of keys with this prefix, and of ranges that contain one", {
+      mayBeEmpty: true,
+    }),
+    user: textFlag("show records of this user; without authentication, of this certificate name", {
+      mayBeEmpty: true,
+    }),
     address: textFlag("show records of this client address, with or without a port"),
     op: listFlag("show these operations or groups, comma-separated, such as put,delete,user", []),
     result: listFlag("show these results, comma-separated: ok, denied, failed or unknown", []),
@@ -49,14 +53,13 @@ gzip. If several filters are set, a record must match all of them.`,
 });
 
 async function run(call: Call): Promise<number> {
-  const { positional, terminal } = call;
+  const { positional, terminal, reporter } = call;
   if (positional.length === 0) throw badArguments("audit search requires at least one file");
   const format = await structuredFormat(call, "list");
-  const warn = (text: string): void => terminal.error(`Warning: ${text}\n`);
   let lines = "";
   let isFound = false;
   try {
-    for await (const record of searchAudit(positional, filterOf(call), warn)) {
+    for await (const record of searchAudit(positional, filterOf(call), reporter)) {
       isFound = true;
       lines += `${format ? format(auditJson(record)) : auditText(record)}\n`;
       if (lines.length < OUTPUT_BYTES) continue;
@@ -70,6 +73,8 @@ async function run(call: Call): Promise<number> {
   } finally {
     terminal.out(lines);
   }
+  if (format && reporter.lacks.length > 0)
+    terminal.out(`${format(JSON.stringify({ incomplete: reporter.lacks }))}\n`);
   if (!isFound) terminal.error("No record matches. Each member records only its own requests.\n");
   return ExitCode.success;
 }

@@ -5,9 +5,11 @@ import { errorText } from "../../../base/error-text.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { OperatingError } from "../../../base/operating-error.ts";
 import { type Call, command } from "../../../cli/command.ts";
+import { forceFlag } from "../../../cli/failures/command-reporter.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import type { FlagValues } from "../../../cli/flags/flag.ts";
 import { boolFlag, textFlag, uintFlag } from "../../../cli/flags/flag.ts";
+import { rejectDash } from "../../../cli/flags/ignored-input.ts";
 import { backupTimeFlag } from "../../../cli/flags/key-flags.ts";
 import { agoMs } from "../../../cli/flags/point-in-time.ts";
 import { identityFlag, recoveryTarget, timelineFlag } from "../../../cli/flags/recovery-flags.ts";
@@ -18,9 +20,9 @@ import { type ConsoleFields, logRescued, logToConsole } from "../../../cli/util/
 import { longWork } from "../../../cli/util/long-work.ts";
 import {
   bumpFor,
-  replayedLines,
-  sourceLines,
-  timelineWarnings,
+  replayReport,
+  type SourceReport,
+  sourceReport,
 } from "../../../cli/util/restore-source.ts";
 import type { RestoreNote } from "../../../offline/build/restore-build.ts";
 import {
@@ -87,7 +89,7 @@ That file has the bumped revision, marked as compacted, so its restore needs no 
   },
   ownFlags: {
     from: textFlag(
-      "directory or s3:// URL of regular backups: restore the newest instead of a named file",
+      "directory or s3:// URL of regular backups: restore its newest state, with the archive if it has one",
     ),
     at: backupTimeFlag,
     to: textFlag(
@@ -96,6 +98,7 @@ That file has the bumped revision, marked as compacted, so its restore needs no 
     output: textFlag("with --to, write this snapshot file instead of a data directory"),
     timeline: timelineFlag,
     identity: identityFlag,
+    force: forceFlag,
     "bump-revision": uintFlag(
       "increase the revision by this amount, so that clients that saw later revisions get a " +
         "compaction error; 0 disables. With --from, the default grows to exceed all revisions there",
@@ -119,8 +122,8 @@ async function run(call: Call): Promise<number> {
   const target = targetOf(values);
   if (values.changed("output")) checkOutputFlags(values, target);
   const backup = await chosenBackup(values, target);
-  const request = restoreRequest(call, target, backup);
-  if (values.changed("output")) return restoreFile(call, request);
+  const request = restoreRequest(call, backup);
+  if (values.changed("output")) return restoreFile(call, request, backup);
   const addressOf = createHostLookup({
     failed: (host, error) => {
       const fields = [
@@ -144,22 +147,35 @@ async function run(call: Call): Promise<number> {
   const print = (lines: readonly string[]): void => {
     for (const line of lines) terminal[isHelped ? "out" : "error"](`${line}\n`);
   };
-  if (call.program.isExact !== true) print(sourceLines(request, backup));
+  if (call.program.isExact !== true) tell(call, sourceReport(request, backup), print);
   if (backup !== undefined && members.length > 1) print(durationWarnings(values, backup.point));
   if (!isHelped) logToConsole(terminal, `${CALLER}:306`, "restoring snapshot", fields);
   let revision = 0;
+  const doubts: string[] = [];
   const note = (about: RestoreNote): void => {
     if (about.kind === "reached") revision = about.revision;
-    if (about.kind === "replayed") print(replayedLines(request, about));
+    if (about.kind === "replayed") {
+      const report = replayReport(request, about);
+      print(report.lines);
+      doubts.push(...report.doubts);
+    }
     // The other steps are the same each time.
     if (!isHelped || about.kind === "rescued") logNote(terminal, about, request);
   };
   await longWork(call, { isOfEtcd: true, note }, (outside) =>
-    restoreSnapshot(disk, request, members, outside),
+    restoreSnapshot(disk, request, members, {
+      ...outside,
+      confirm: () => call.reporter.doubt(...doubts),
+    }),
   );
   if (isHelped) terminal.out(resultOf(request, revision, members.length));
   else logToConsole(terminal, `${CALLER}:334`, "restored snapshot", fields);
   return ExitCode.success;
+}
+
+function tell(call: Call, report: SourceReport, print: (lines: readonly string[]) => void): void {
+  print(report.lines);
+  call.reporter.doubt(...report.doubts);
 }
 
 /** The flags that describe a data directory. */
@@ -174,14 +190,18 @@ const DIRECTORY_FLAGS = [
 ];
 
 function checkOutputFlags(values: FlagValues, target: Target | undefined): void {
-  if (values.ownText("output") === "") throw badArguments("--output needs the name of a file");
+  rejectDash(values.ownText("output"), "--output");
   if (target === undefined) throw badArguments("--output needs --from and --to");
   const flag = DIRECTORY_FLAGS.find((name) => values.changed(name));
   if (flag !== undefined)
     throw badArguments(`--output writes no data directory: omit --${flag}, or omit --output`);
 }
 
-async function restoreFile(call: Call, given: RestoreRequest): Promise<number> {
+async function restoreFile(
+  call: Call,
+  given: RestoreRequest,
+  backup: ChosenBackup | undefined,
+): Promise<number> {
   const { values, terminal } = call;
   // The file is for etcd, which tells watchers about a bump only if it is marked as compacted.
   const request = { ...given, keepsHistory: false };
@@ -191,16 +211,22 @@ async function restoreFile(call: Call, given: RestoreRequest): Promise<number> {
   const print = (lines: readonly string[]): void => {
     for (const line of lines) terminal.error(`${line}\n`);
   };
-  print(timelineWarnings(archive.catalog));
+  tell(call, sourceReport(request, backup), print);
   let revision = 0;
+  let doubts: readonly string[] = [];
   const note = (about: RestoreNote): void => {
     if (about.kind !== "replayed") return;
     revision = about.revision;
-    print(replayedLines(request, about));
+    const report = replayReport(request, about);
+    print(report.lines);
+    ({ doubts } = report);
   };
   const job = { archive: { ...archive, identities }, bumpRevision };
   await longWork(call, { isOfEtcd: true, note }, (outside) =>
-    restoreToFile(new NodeDisk(), output, job, outside),
+    restoreToFile(new NodeDisk(), output, job, {
+      ...outside,
+      confirm: () => call.reporter.doubt(...doubts),
+    }),
   );
   const advised = bumpAbove(revision, archive.catalog.highestRevision);
   const bump =
@@ -273,7 +299,6 @@ function logNote(terminal: Terminal, note: RestoreNote, request: RestoreRequest)
 
 function restoreRequest(
   { values, positional, program }: Call,
-  target: Target | undefined,
   backup: ChosenBackup | undefined,
 ): RestoreRequest {
   const chosen = backup && (backup.path ?? backup.catalog.location);
@@ -282,39 +307,43 @@ function restoreRequest(
     const text = "snapshot restore requires exactly one argument";
     throw badArguments(text);
   }
-  const archive = target && backup && { target, catalog: backup.catalog };
-  const options = revisionOptions(values, program.isExact === true);
+  const archive = backup?.target && { target: backup.target, catalog: backup.catalog };
+  if (archive !== undefined && values.bool("skip-hash-check"))
+    throw badArguments(
+      "a replay of the archive always checks hashes; omit --skip-hash-check, or name a backup's file",
+    );
+  const isEtcdutl = program.isExact === true;
+  const format = directoryFormat(values, isEtcdutl);
+  const options = revisionOptions(values, isEtcdutl);
+  // etcd would answer a read of a lost revision with an older value.
+  const keepsHistory = options.keepsHistory && !(format === "go" && options.bumpRevision > 0);
   // Members that restore a named file may have different files next to it, and need the same bump.
   const isDefaultBump = options.bumpRevision > 0 && !values.changed("bump-revision");
   const name = values.text("name");
   return {
     snapshot,
     archive,
-    identities: readIdentities(values.ownText("identity")),
+    identities: isEtcdutl ? undefined : readIdentities(values.ownText("identity")),
     dataDir: values.text("data-dir") || `${name}.etcd`,
     walDir: values.text("wal-dir"),
-    format: directoryFormat(values, program.isExact === true),
+    format,
     name,
     initialCluster: values.text("initial-cluster"),
     token: values.text("initial-cluster-token"),
     advertisePeerUrls: values.text("initial-advertise-peer-urls"),
     skipsHashCheck: values.bool("skip-hash-check"),
     ...options,
-    ...(backup && isDefaultBump && { bumpRevision: bumpFor(backup, { archive }) }),
+    keepsHistory,
+    ...(backup && isDefaultBump && { bumpRevision: bumpFor(backup) }),
   };
 }
 
 function targetOf(values: FlagValues): Target | undefined {
   const to = values.ownText("to");
-  // An unset shell variable must not restore another state.
-  if (to === "" && values.changed("to"))
-    throw badArguments("--to needs a revision, a time or latest");
   if (to === "") return undefined;
   if (values.ownText("from") === "") throw badArguments("--to needs --from with a directory");
   if (values.ownText("at") !== "")
-    throw badArguments("--at chooses a backup, --to a point in the archive; set only one");
-  if (values.bool("skip-hash-check"))
-    throw badArguments("--to always checks hashes; omit --skip-hash-check");
+    throw badArguments("--at and --to both choose the state to restore; set only one");
   return recoveryTarget(to);
 }
 
@@ -327,10 +356,7 @@ function directoryFormat(values: FlagValues, isEtcdutl: boolean): "etcdx" | "go"
 }
 
 /** With etcdutl's name, or with flags that ask for its result, the IDs are those of etcdutl too. */
-function revisionOptions(
-  values: FlagValues,
-  isEtcdutl: boolean,
-): Pick<RestoreRequest, "bumpRevision" | "keepsHistory" | "salt"> {
+function revisionOptions(values: FlagValues, isEtcdutl: boolean) {
   const bumpRevision = bumpedBy(values, isEtcdutl);
   const keepsHistory = !values.bool("mark-compacted");
   const isAsEtcdutl = bumpRevision === 0 || (!keepsHistory && values.changed("bump-revision"));

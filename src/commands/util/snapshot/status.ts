@@ -5,6 +5,7 @@ import { siBytes } from "../../../base/si-bytes.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { outputFormat } from "../../../cli/flags/output-format.ts";
+import { identityFlag } from "../../../cli/flags/recovery-flags.ts";
 import { databaseOptions } from "../../../cli/util/database.ts";
 import { reading } from "../../../cli/util/reading.ts";
 import { printReport } from "../../../cli/util/report.ts";
@@ -22,6 +23,7 @@ export const status = command({
       description: "snapshot, or database of a member",
     },
   },
+  ownFlags: { identity: identityFlag },
   run,
 });
 
@@ -36,12 +38,13 @@ async function run(call: Call): Promise<number> {
   const found = await reading(call, { passes, isOfEtcd: true, printsRows: false }, (disk) =>
     snapshotStatus(databaseOptions(call, path, disk)),
   );
-  if (!found.hasChecksum && (call.program.isExact !== true || call.program.isStandIn === true)) {
-    call.terminal.error(
-      `Warning: ${path} has no sha256 at its end, so its values are not verified. It is truncated, ` +
-        "or a copy of a member's database; a restore needs --skip-hash-check\n",
-    );
-  }
+  const { program, reporter } = call;
+  const unverified =
+    `${path} has no sha256 at its end, so its values are not verified. It is truncated, ` +
+    "or a copy of a member's database; a restore needs --skip-hash-check";
+  if (!found.hasChecksum && program.isExact !== true) reporter.lack(unverified);
+  else if (!found.hasChecksum && program.isStandIn === true) reporter.notice(unverified);
+  const lacks = reporter.lacks.length > 0 ? `,"incomplete":${JSON.stringify(reporter.lacks)}` : "";
   const { hash, revision, totalKeys, totalSizeBytes, version } = found;
   await printReport(call, outputFormat(call), {
     titles: ["hash", "revision", "total keys", "total size", "version"],
@@ -61,7 +64,7 @@ async function run(call: Call): Promise<number> {
     ],
     json:
       `{"hash":${hash},"revision":${revision},"totalKey":${totalKeys},` +
-      `"totalSize":${totalSizeBytes},"version":${goJsonString(version)}}`,
+      `"totalSize":${totalSizeBytes},"version":${goJsonString(version)}${lacks}}`,
   });
   return ExitCode.success;
 }

@@ -3,6 +3,7 @@
 import { hostname } from "node:os";
 import { errorText } from "../../../base/error-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
+import { forceFlag } from "../../../cli/failures/command-reporter.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { boolFlag, textFlag, uintFlag } from "../../../cli/flags/flag.ts";
 import { identityFlag, timelineFlag } from "../../../cli/flags/recovery-flags.ts";
@@ -27,7 +28,7 @@ const listenUrlFlag = (description: string) =>
   textFlag(description, { value: "http://127.0.0.1:2382" });
 
 /** Flags of `prepare` that it passes to `snapshot restore`. */
-const RESTORE_FLAGS = ["from", "to", "timeline", "history", "identity"] as const;
+const RESTORE_FLAGS = ["from", "to", "timeline", "identity"] as const;
 
 export const statefulSet = command({
   words: ["statefulset"],
@@ -56,6 +57,7 @@ export const statefulSetPrepare = command({
     to: textFlag("with --from, replay the archive to a revision, a time, or latest"),
     timeline: timelineFlag,
     identity: identityFlag,
+    force: forceFlag,
     "bump-revision": uintFlag(
       "increase the snapshot's revision by this amount",
       BigInt(REVISIONS_AHEAD),
@@ -106,7 +108,6 @@ export const statefulSetPreStop = command({
   synopsis: "pre-stop --metrics-urls <urls>",
   flags: {
     "metrics-urls": metricsUrlsFlag,
-    // The chart passes no flag for this, which the images of earlier releases would reject.
     "service-account-dir": textFlag("directory with a token that may read the StatefulSet", {
       value: "/etc/etcd/account",
     }),
@@ -167,6 +168,7 @@ function restoreCommand({ values }: Call): string[] {
     ...[process.execPath, `${process.argv[1]}`, "util", "snapshot", "restore"],
     ...(snapshot === "" ? [] : [snapshot]),
     ...given.map((name) => `--${name}=${values.text(name)}`),
+    ...(values.bool("force") ? ["--force"] : []),
     // With --from, the default grows to exceed all revisions there.
     ...(values.changed("bump-revision") ? [bump] : []),
   ];

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Snapshots as platforms save them: k3s in zip, Gardener with gzip, Talos with zstd inside age.
+
+import { pipeline, Readable } from "node:stream";
+import * as zlib from "node:zlib";
+import type { DiskFile } from "../../base/contracts/disk.ts";
+import { OperatingError } from "../../base/operating-error.ts";
+
+const CHUNK_BYTES = 1 << 20;
+/** The entries of a zip file that are looked at. */
+const ENTRIES_MAX = 100;
+
+export function* chunksOf(file: DiskFile, start = 0, end = file.size()): Generator<Uint8Array> {
+  for (let at = start; at < end; at += CHUNK_BYTES)
+    yield file.read(at, Math.min(CHUNK_BYTES, end - at));
+}
+
+/** The content of a compressed file. */
+export async function unpacked(
+  format: "gzip" | "zstd" | "zip",
+  file: DiskFile,
+): Promise<AsyncIterable<Uint8Array>> {
+  if (format === "zip") return zipEntry(file);
+  if (format === "zstd" && zlib.createZstdDecompress === undefined)
+    throw new OperatingError("zstd needs Node 22.15 or later; unpack the file with unzstd first");
+  const options = { chunkSize: CHUNK_BYTES };
+  const decoder =
+    format === "gzip" ? zlib.createGunzip(options) : zlib.createZstdDecompress(options);
+  // The reader of the result gets each error.
+  return pipeline(chunksOf(file), decoder, () => {});
+}
+
+async function zipEntry(file: DiskFile): Promise<AsyncIterable<Uint8Array>> {
+  const { default: yauzl } = await import("yauzl");
+  const reader = new (class extends yauzl.RandomAccessReader {
+    override _readStreamForRange(start: number, end: number): Readable {
+      return Readable.from(chunksOf(file, start, end), { objectMode: false });
+    }
+  })();
+  const zip = await yauzl.fromRandomAccessReaderPromise(reader, file.size(), { autoClose: false });
+  const files = [];
+  for await (const entry of zip.entryCount > ENTRIES_MAX ? [] : zip.eachEntry())
+    if (!/\/$|^__MACOSX\//.test(entry.fileName)) files.push(entry);
+  const [only, other] = files;
+  if (only === undefined || other !== undefined)
+    throw new OperatingError(
+      "it must contain exactly one file; unpack the snapshot with unzip first",
+    );
+  return zip.openReadStreamPromise(only);
+}

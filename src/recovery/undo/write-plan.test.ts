@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import type { TxnRequest } from "../../api/gen/etcdserverpb.ts";
+import { rpcErrors } from "../../api/rpc-errors.ts";
+import { binaryString } from "../../base/binary-string.ts";
+import { type Client, RpcError } from "../../client/index.ts";
+import type { Step } from "./undo-plan.ts";
+import { LEASE_DENIED, writePlan } from "./write-plan.ts";
+
+function restoring(name: string, action: Step["action"] = "restore"): Step {
+  const before = { value: Uint8Array.of(1), lease: 5n };
+  return {
+    name,
+    before,
+    modRevision: 0,
+    staysDeleted: false,
+    mistakeRevision: 3,
+    action,
+    reason: undefined,
+  };
+}
+
+async function written(steps: readonly Step[], respond: (name: string) => boolean) {
+  const names: string[] = [];
+  const call = async (_: unknown, { compare: [guard] }: TxnRequest) => {
+    names.push(binaryString(guard?.key ?? new Uint8Array()));
+    return { succeeded: respond(names.at(-1) ?? "") };
+  };
+  const results = await writePlan({ call } as Pick<Client, "call">, steps, () => ({}));
+  return { names, results };
+}
+
+test("only the plan's writes are sent, and an address after its Service", async () => {
+  const [address, service] = ["/registry/ipaddresses/10.0.0.1", "/registry/services/specs/a/b"];
+  const steps = [restoring(address), restoring("/kept", "keep"), restoring(service)];
+  expect(await written(steps, () => true)).toEqual({ names: [service, address], results: steps });
+});
+
+test("a key that cannot be written does not stop the others", async () => {
+  const failures = { "/denied": rpcErrors.permissionDenied, "/expired": rpcErrors.leaseNotFound };
+  const steps = ["/changed", "/denied", "/expired", "/fine"].map((name) => restoring(name));
+  const { results } = await written(steps, (name) => {
+    const failure = failures[name as keyof typeof failures];
+    if (failure !== undefined) throw new RpcError(failure.code, failure.message);
+    return name === "/fine";
+  });
+  expect(results.map(({ action, reason }) => `${action}: ${reason}`)).toEqual([
+    "keep: changed just now",
+    `skip: ${LEASE_DENIED}`,
+    "skip: its lease has expired",
+    "restore: undefined",
+  ]);
+});
