@@ -159,7 +159,6 @@ test.each(CASES)("seed $seed: $role with $faults", { timeout: RUN_MS_MAX }, asyn
   const facts = {
     disk: run.disk ?? expect.unreachable(),
     last: header?.revision ?? 0,
-    hasGaps: lacking.length > 0,
   };
   for (let count = 0; count < share; count++) {
     const loss = LOSSES[(seed + count) % LOSSES.length] ?? "wipe";

@@ -73,7 +73,7 @@ test.each([RELEASES[0] ?? ETCD, ETCD])(
       [`${undo} --until latest`]: `2 to restore, ${KEYS} to delete`,
       [`${undo} --deleted`]: `restore /app/gone (deleted at revision ${deletedAt})\n`,
       [`${undo} --deleted --from ${observed.backups}`]: `(deleted at revision ${deletedAt})\n`,
-      "ctl undo /app/gone --dry-run": `as of revision ${deletedAt - 1}`,
+      "ctl undo /app/gone --dry-run": `to revision ${deletedAt - 1}`,
       "ctl history /app/gone": `version 1\nkept\nrevision ${deletedAt}, deleted\n`,
       [`ctl history /app/old --since ${old}`]: `first\nrevision ${deletedAt + 1}, version 2\nsecond\n`,
       "ctl history /app/status/0": `version ${PUTS / KEYS}\n`,

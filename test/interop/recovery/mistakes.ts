@@ -29,11 +29,17 @@ function expected(history: History, to: number, until: number, { keys }: Selecti
     const [first, last] = [changes[0]?.revision ?? 0, changes.at(-1)?.revision ?? 0];
     if (before[key] === after[key] || first > until) continue;
     if (!keys.test(key)) excluded += Number(last <= until);
-    else if (last > until) kept.push(...(key in after ? [key] : []));
+    // A key that was deleted after the mistake has nothing of it.
+    else if (last > until) kept.push(...(hasLasted(changes, until) ? [key] : []));
     else if (before[key] === undefined) delete after[key];
     else after[key] = before[key];
   }
   return { after, kept: kept.sort(), excluded };
+}
+
+function hasLasted(changes: ReturnType<History["between"]>, until: number): boolean {
+  const last = changes.findLastIndex(({ revision }) => revision <= until);
+  return changes.slice(last).every(({ value }) => value !== undefined);
 }
 
 /** @param compact makes the cluster forget the mistake */
@@ -62,13 +68,14 @@ export async function undoMistake(
     ...[`--from=${archiver.backups}`, `--endpoints=${archiver.cluster.endpoints[0]}`],
     ...["--yes", "--command-timeout=30s"],
   ]);
-  const warnings = stderr.match(/.+/g)?.filter((line) => !line.includes("applies to none")) ?? [];
+  const warnings = stderr.match(/.+/g) ?? [];
   const found = {
     status,
     after: await history.currentKeys(),
-    kept: warnings.map((line) => /^Warning: (\S+) was changed at /.exec(line)?.[1] ?? line),
+    kept: warnings.map((line) => /^Incomplete: (\S+) was changed at /.exec(line)?.[1] ?? line),
     excluded: Number(/leaves out (\d+)/.exec(stdout)?.[1] ?? 0),
   };
-  expect.soft(found, `${to} to ${until}: ${stdout}${stderr}`).toEqual({ status: 0, ...wanted });
+  const about = `${to} to ${until}: ${stdout}${stderr}`;
+  expect.soft(found, about).toEqual({ status: wanted.kept.length > 0 ? 7 : 0, ...wanted });
   await history.catchUp();
 }

@@ -26,10 +26,12 @@ async function read({ backups }: Period, ...words: readonly string[]) {
     `--from=${backups}`,
     "-w=json",
   ]);
-  expect.soft(status, stderr).toBe(0);
   const records: Record<string, unknown>[] =
     stdout.match(/.+/g)?.map((line) => JSON.parse(line)) ?? [];
-  const gaps = [...stderr.matchAll(/changes in revisions (\d+) to (\d+) are unknown/g)];
+  // Only exit code 7 excuses a missing change.
+  const { incomplete = [] } = (status === 7 && records.pop()) || {};
+  const gaps = [...`${incomplete}`.matchAll(/changes in revisions (\d+) to (\d+) are unknown/g)];
+  expect.soft(status, stderr).toBe(gaps.length > 0 ? 7 : 0);
   const isKnown = (revision: unknown): boolean =>
     !gaps.some(
       ([, from, to]) => Number(from) <= Number(revision) && Number(revision) <= Number(to),

@@ -52,23 +52,19 @@ export interface Succession {
   readonly restorable: number;
   /** The last revision of the replaced cluster, which has been stopped. */
   readonly last: number;
-  readonly hasGaps: boolean;
 }
 
 export class Successor {
   readonly #given: Succession;
   readonly #server: ServerProcess;
   readonly #client: GrpcClient;
-  /** The last revision that both clusters have. */
-  readonly #shared: number;
   #timeline: string[] = [];
   #values = 0;
 
-  private constructor(given: Succession, server: ServerProcess, shared: number) {
+  private constructor(given: Succession, server: ServerProcess) {
     this.#given = given;
     this.#server = server;
     this.#client = new GrpcClient(server.endpoint);
-    this.#shared = shared;
     onTestFinished(() => this.stop());
   }
 
@@ -77,7 +73,7 @@ export class Successor {
     const { random, last } = given;
     const { command, dataDir, args, revision } = await prepare(loss, given);
     const server = await ServerProcess.start(command, { dataDir, args: [...FAST, ...args] });
-    const successor = new Successor(given, server, revision);
+    const successor = new Successor(given, server);
     const current = await successor.#write(random.pick([0, 5, last - revision + 10]), 0);
     if (current > 0 && random.chance(30))
       await successor.#client.unary(KVService.compact, { revision: current, physical: true });
@@ -90,7 +86,7 @@ export class Successor {
   }
 
   async undo(target: Target, flags: readonly string[]): Promise<void> {
-    const { history, targets, hasGaps } = this.#given;
+    const { history, targets } = this.#given;
     const before = await keysOf(this.#client);
     const { status, stdout, stderr } = await this.#run(target, flags);
     const after = await keysOf(this.#client);
@@ -98,20 +94,17 @@ export class Successor {
     const isDeletedOnly = flags.includes("--deleted");
     if (status !== 0) {
       expect.soft(after, about).toEqual(before);
-      if (targets.isListed(target))
+      if (targets.isListed(target) && !targets.isUncertain(target, stderr))
         expect.soft(!isDeletedOnly && stderr.includes("--deleted"), about).toBe(true);
       targets.counts.rejected++;
       return;
     }
     const revision = Number(/hanges after revision (\d+)/.exec(stdout)?.[1]);
     if (typeof target === "number") expect.soft(revision, about).toBe(target);
-    // Up to a gap, the archive may have only writes that both clusters share.
-    const mayBeShared = hasGaps && revision < this.#shared;
-    if (isDeletedOnly)
-      expect.soft(after, about).toEqual({ ...history.keysAt(revision), ...before });
-    else if (!mayBeShared) expect.soft(status, about).toBe(1);
-    else if (flags.length > 0) expect.soft(after, about).toEqual(history.keysAt(revision));
-    targets.counts[stderr.includes("Warning") ? "warned" : "exact"]++;
+    expect
+      .soft([isDeletedOnly, after], about)
+      .toEqual([true, { ...history.keysAt(revision), ...before }]);
+    targets.counts.exact++;
     await this.#write(10, 80);
   }
 

@@ -10,12 +10,10 @@ import { runEtcdx } from "../etcdx-process.ts";
 import type { Archiver } from "./archiver.ts";
 import { type History, PREFIX } from "./history.ts";
 
-/** Without a warning, a result has all writes up to this long before its time, as the manual says. */
+/** A result has all writes up to this long before its time, as the manual says. */
 export const PRECISION_MS = 3000;
 /** The name of a backup has whole seconds, and its state is from shortly after that time. */
 const BACKUP_MS = 3000;
-/** This warning is about the choice of a time, not about the archive. */
-const ADVICE = /^Warning: this reverts /;
 
 export type Target = number | Date | "latest";
 
@@ -30,7 +28,7 @@ export const textOf = (target: Target): string =>
   target instanceof Date ? target.toISOString() : `${target}`;
 
 export class Targets {
-  readonly counts = { exact: 0, warned: 0, rejected: 0 };
+  readonly counts = { exact: 0, incomplete: 0, rejected: 0 };
   readonly #archiver: Archiver;
   readonly #history: History;
   readonly #scratch = join(tempDir(), "restored");
@@ -129,37 +127,45 @@ export class Targets {
     this.#judge(target, revision, stderr);
   }
 
+  /** Whether a message says, and rightly, that a time can mean several revisions. */
+  isUncertain(target: Target, stderr: string): boolean {
+    const [, lowest, latest] = /between revision (\d+) and revision (\d+)/.exec(stderr) ?? [];
+    if (!(target instanceof Date) || lowest === undefined) return false;
+    const history = this.#history;
+    expect.soft(+lowest, stderr).toBeLessThanOrEqual(history.revisionBy("sentMs", +target));
+    expect
+      .soft(Number(latest), stderr)
+      .toBeGreaterThanOrEqual(history.revisionBy("acknowledgedMs", +target - PRECISION_MS));
+    // A member cannot tell whether the silence next to its fault was the cluster's.
+    return this.#archiver.faults.some(
+      ([from, to]) =>
+        history.revisionBy("acknowledgedMs", from - PRECISION_MS) <= +lowest &&
+        +lowest <= history.revisionBy("sentMs", to + PRECISION_MS),
+    );
+  }
+
   #rejected(target: Target, stderr: string): void {
     this.counts.rejected++;
-    expect.soft(stderr).toMatch(/the nearest recoverable point|ends at revision \d+|are unknown/);
+    if (this.isUncertain(target, stderr)) return;
+    expect
+      .soft(stderr)
+      .toMatch(
+        /the nearest recoverable point|ends at revision \d+|are unknown|may have later writes/,
+      );
     expect.soft(this.isListed(target), `${textOf(target)} is listed: ${stderr}`).toBe(false);
   }
 
+  /** Exit code 0 vouches for the result, whatever was printed. */
   #judge(target: Target, revision: number, stderr: string): void {
     const history = this.#history;
     const about = `--to ${textOf(target)} gave revision ${revision}: ${stderr}`;
-    const warnings = stderr
-      .split("\n")
-      .filter((line) => line.startsWith("Warning") && !ADVICE.test(line));
-    this.counts[warnings.length > 0 ? "warned" : "exact"]++;
+    this.counts.exact++;
     if (!(target instanceof Date)) {
-      expect
-        .soft([revision, warnings], about)
-        .toEqual([target === "latest" ? history.revision : target, []]);
+      expect.soft(revision, about).toBe(target === "latest" ? history.revision : target);
       return;
     }
-    const latest = Number(/between revision \d+ and revision (\d+)/.exec(stderr)?.[1] ?? revision);
-    expect
-      .soft(latest, about)
-      .toBeGreaterThanOrEqual(history.revisionBy("acknowledgedMs", +target - PRECISION_MS));
-    if (!stderr.includes("it may have later writes"))
-      expect.soft(revision, about).toBeLessThanOrEqual(history.revisionBy("sentMs", +target));
-    // A member cannot tell whether the silence next to its fault was the cluster's.
-    const isNearFault = this.#archiver.faults.some(
-      ([from, to]) =>
-        history.revisionBy("acknowledgedMs", from - PRECISION_MS) <= revision &&
-        revision <= history.revisionBy("sentMs", to + PRECISION_MS),
-    );
-    if (!isNearFault) expect.soft(warnings, about).toEqual([]);
+    const lowest = history.revisionBy("acknowledgedMs", +target - PRECISION_MS);
+    expect.soft(revision, about).toBeGreaterThanOrEqual(lowest);
+    expect.soft(revision, about).toBeLessThanOrEqual(history.revisionBy("sentMs", +target));
   }
 }
