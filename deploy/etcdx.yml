@@ -6,12 +6,6 @@ advertise-client-urls: http://10.0.0.1:2379
 listen-peer-urls: http://10.0.0.1:2380
 initial-advertise-peer-urls: http://10.0.0.1:2380
 initial-cluster: n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380
-# A member that has lost its data rejoins under a new ID. The first start waits for all three members.
-rejoin: true
-# A member that cannot serve sends Go clients, such as kube-apiserver, to their other endpoints.
-redirect-clients: true
-# A member serves what a quorum has stored, also while its own disk is slow or stalled.
-early-apply: true
 # History older than this is compacted. Without compaction, it fills the quota.
 auto-compaction-retention: 1h
 # One member saves a backup each hour. Here they share the data volume: older ones are deleted early to

@@ -147,12 +147,6 @@ spec:
             # Read while the volume is empty: after that it knows the cluster.
             - --initial-cluster=etcd-0=http://etcd-0.etcd.$(POD_NAMESPACE).svc:2380,etcd-1=http://etcd-1.etcd.$(POD_NAMESPACE).svc:2380,etcd-2=http://etcd-2.etcd.$(POD_NAMESPACE).svc:2380
             - --initial-cluster-token=$(POD_NAMESPACE)-etcd
-            # A pod whose volume is new, as with local disks after a change of the node, joins again.
-            - --rejoin
-            # For Go clients that list all pods as endpoints: a member that cannot serve sends them on.
-            # - --redirect-clients
-            # A member serves what a quorum has stored, also while its own disk is slow or stalled.
-            # - --early-apply
             # Without compaction, history fills the quota.
             - --auto-compaction-retention=1h
             # Lost with the pod's volume: upload the backups with --backup-to.

@@ -29,11 +29,11 @@ const EARLY_APPLY = "--early-apply";
 /** With fewer, two clusters of etcdx saturate the CPUs, and the rows measure that. */
 const CPUS_PER_CLUSTER = 2;
 
-/** They turn off the shipped flags that have their own tables. */
-const DEFAULTS = { [REDIRECT]: "false", [EARLY_APPLY]: "false" };
+/** They turn off the defaults whose gain a row measures. */
+const WITHOUT = { [REDIRECT]: "false", [EARLY_APPLY]: "false" };
 
-function configured(command: ServerCommand): ServerCommand {
-  const flags = Object.entries(DEFAULTS)
+function configured(command: ServerCommand, isComparison: boolean): ServerCommand {
+  const flags = Object.entries(isComparison ? WITHOUT : {})
     .filter(([name]) => isEtcdx(command) && !command.words.some((word) => word.startsWith(name)))
     .map((pair) => pair.join("="));
   return { ...shipped(withFlags(command, ...flags)), hasDefaultThreads: true };
@@ -58,7 +58,15 @@ function trialsOf({ name, load }: FaultCase, options: Options): RowTrial[] {
     ["baseline", load === "go" ? options.baseline : undefined],
   ] as const;
   const trials = servers.flatMap(([role, server]) =>
-    server ? [{ name, role, server: role === "init" ? server : configured(server) }] : [],
+    server
+      ? [
+          {
+            name,
+            role,
+            server: role === "init" ? server : configured(server, redirects || isEarly),
+          },
+        ]
+      : [],
   );
   const length = options.starts ?? 1;
   return Array.from({ length }, (_, run) => balancedOrder(trials, run)).flat();

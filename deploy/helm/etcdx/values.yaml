@@ -44,10 +44,6 @@ resources:
 
 # Server flags without the dashes, such as quota-backend-bytes: 4294967296.
 flags:
-  # For Go clients that list all pods as endpoints: a member that cannot serve sends them to the others.
-  # redirect-clients: true
-  # A member serves what a quorum has stored, also while its own disk is slow or stalled.
-  # early-apply: true
   auto-compaction-retention: 1h
 
 # Further variables of the server's container, such as credentials for the bucket. With backups.to or

@@ -66,12 +66,6 @@ peer-transport-security:
 # History older than this is compacted.
 auto-compaction-mode: periodic
 auto-compaction-retention: 1h
-# A member that has lost its data rejoins under a new ID. The first start waits for all members.
-rejoin: true
-# A member that cannot serve sends Go clients, such as kube-apiserver, to their other endpoints.
-redirect-clients: true
-# A member serves what a quorum has stored, also while its own disk is slow or stalled.
-early-apply: true
 # One member saves a backup each hour. Backups on the data volume are lost with it: upload them, or
 # use another volume and add it to ReadWritePaths= in the unit.
 backup-dir: ${data("backups")}

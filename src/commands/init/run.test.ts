@@ -191,20 +191,6 @@ test("later members get the protection of the first ones, and none in a director
   expect(read("n4/etcdx.yml")).not.toMatch(/archive|audit-log|backup-to/);
 });
 
-test("new files redirect clients and apply early, and existing files keep their settings", async () => {
-  const { dir, init, read } = workspace();
-  await init("n1=a");
-  writeFileSync(
-    join(dir, "n1/etcdx.yml"),
-    read("n1/etcdx.yml").replace(/^(redirect|early)-/gm, "# $&"),
-  );
-  await init("add-member n2=b");
-  const shipped = readFileSync(join(import.meta.dirname, "../../../deploy/etcdx.yml"), "utf8");
-  const files = [read("n1/etcdx.yml"), read("n2/etcdx.yml"), shipped].map((text) => parse(text));
-  expect(files.map((it) => it["redirect-clients"])).toEqual([undefined, true, true]);
-  expect(files.map((it) => it["early-apply"])).toEqual([undefined, true, true]);
-});
-
 test("the generated unit is the one in deploy", () => {
   const shipped = readFileSync(join(import.meta.dirname, "../../../deploy/etcdx.service"), "utf8");
   expect(shipped.slice(shipped.indexOf("[Unit]"))).toBe(SYSTEMD_UNIT);

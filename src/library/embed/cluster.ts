@@ -34,6 +34,8 @@ export class TemporaryCluster implements AsyncDisposable {
       const name = `n${at + 1}`;
       const flags = [
         "--unsafe-no-fsync",
+        // These members never lose their data, and their gates open only once they have bootstrapped.
+        "--rejoin=false",
         `--name=${name}`,
         `--data-dir=${paths[at]}`,
         `--initial-cluster=${list}`,

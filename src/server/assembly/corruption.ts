@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../api/gen/etcdserverpb.ts";
+import { ETCD_VERSION, withoutPatch } from "../../api/versions.ts";
+import { CorruptionError } from "../../core/backend/index.ts";
+import type { Member } from "../../core/membership/index.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
 import type { RepairView } from "../../core/startup/index.ts";
 import {
@@ -14,11 +17,12 @@ import {
 import {
   CorruptionCheck,
   isContradicted,
+  OwnHashCheck,
   type PeerHash,
   Scrubber,
   StoreRepair,
 } from "../jobs/index.ts";
-import { fetchHash, fetchIsCorrupt } from "../peers/index.ts";
+import { fetchHash, fetchIsCorrupt, fetchVersions } from "../peers/index.ts";
 import { proposeOwn } from "../replica/index.ts";
 import type { Assembly } from "./assembly.ts";
 
@@ -132,14 +136,8 @@ function storeRepair(assembly: Assembly, ended: () => void): StoreRepair {
 
 /** Compares the data of this member, while it leads, with that of the others. */
 export function corruptionCheck(assembly: Assembly): CorruptionCheck {
-  const { config, member, state, timers, logger, engines } = assembly;
+  const { config, member, state, timers, logger } = assembly;
   const { memberId } = state.identity;
-  const raise = async (id: bigint): Promise<void> => {
-    if (engines.alarms.has(id, AlarmType.CORRUPT)) return;
-    const action = AlarmRequest_AlarmAction.ACTIVATE;
-    const request = { action, memberID: id, alarm: AlarmType.CORRUPT };
-    await proposeOwn(member.loop, "alarm", AlarmRequest.encode(request));
-  };
   const { corruptionChecks } = config;
   const { comparesCompactions, compactionsMs } = corruptionChecks;
   return new CorruptionCheck(
@@ -149,12 +147,62 @@ export function corruptionCheck(assembly: Assembly): CorruptionCheck {
       currentHash: () => currentHash(assembly),
       compactionHashes: () => member.loop.store.compactionHashes(),
       peerHashes: (revision) => peerHashes(assembly, revision),
-      raise: (id) => void raise(id),
+      raise: (id) => void raiseCorrupt(assembly, id),
       timers,
       logger,
     },
     { ...corruptionChecks, compactionsMs: comparesCompactions ? compactionsMs : 0 },
   );
+}
+
+async function raiseCorrupt({ engines, member }: Assembly, id: bigint): Promise<void> {
+  if (engines.alarms.has(id, AlarmType.CORRUPT)) return;
+  const action = AlarmRequest_AlarmAction.ACTIVATE;
+  const request = { action, memberID: id, alarm: AlarmType.CORRUPT };
+  await proposeOwn(member.loop, "alarm", AlarmRequest.encode(request));
+}
+
+/** Stops this member for a repair if a majority has other data. Returns what ends the checks. */
+export function checkOwnHashes(assembly: Assembly): () => void {
+  const { config, member, state, timers, logger } = assembly;
+  const { memberId } = state.identity;
+  const { checksOwnHashes, compactionsMs } = config.corruptionChecks;
+  if (!checksOwnHashes || compactionsMs === 0) return () => {};
+  let isStopped = false;
+  const own = new OwnHashCheck({
+    memberId,
+    compactionHashes: () => member.loop.store.compactionHashes(),
+    peerHashes: (revision) => voterHashes(assembly, revision),
+    outvoted: (problem) => {
+      if (isStopped) return;
+      if (config.rejoin) return member.fail(new CorruptionError(problem));
+      logger.log("error", CALLER, "this member has different data; replace it", { problem });
+      raiseCorrupt(assembly, memberId).catch(assembly.failed);
+    },
+    logger,
+  });
+  const cancel = timers.every(compactionsMs, () => void own.check().catch(assembly.failed));
+  return () => {
+    isStopped = true;
+    cancel();
+  };
+}
+
+/** Other minor versions of etcd hash other rows of a compacted revision, so their members count as silent. */
+async function voterHashes(
+  { client, config, state }: Assembly,
+  revision: number,
+): Promise<PeerHash[]> {
+  const { clusterId, memberId } = state.identity;
+  const voters = state.membership.members().filter(({ isLearner }) => !isLearner);
+  if (!voters.some(({ id }) => id === memberId)) return [];
+  const question = { clusterId, revision, timeoutMs: config.requestTimeoutMs };
+  const ask = async ({ id, peerUrls }: Member): Promise<PeerHash> => {
+    const version = (await fetchVersions(client, peerUrls))?.server ?? "";
+    const isAlike = version.startsWith(`${withoutPatch(ETCD_VERSION)}.`);
+    return { id, hash: isAlike ? await fetchHash(client, peerUrls, question) : undefined };
+  };
+  return Promise.all(voters.filter(({ id }) => id !== memberId).map(ask));
 }
 
 /** The error if other members have different data at the same revision. */

@@ -141,6 +141,7 @@ function readCorruptionChecks(settings: Settings, isGateOn: (gate: string) => bo
   return {
     initial: isGateOn(INITIAL_CORRUPT_CHECK) && !settings.bool("observer"),
     currentMs: settings.durationMs("corrupt-check-time"),
+    checksOwnHashes: settings.bool("compare-hashes") && !settings.bool("observer"),
     comparesCompactions: isGateOn(COMPACT_HASH_CHECK),
     compactionsMs: settings.durationMs("compact-hash-check-time"),
     scrubMs: settings.durationMs("scrub-interval"),
@@ -148,6 +149,9 @@ function readCorruptionChecks(settings: Settings, isGateOn: (gate: string) => bo
 }
 
 function readClustering(settings: Settings) {
+  // An observer has no clients to protect.
+  const isOnForClients = (name: string): boolean =>
+    settings.bool(name) && (settings.isSet(name) || !settings.bool("observer"));
   const isJoining = settings.text("initial-cluster-state") === "existing";
   return {
     discovery: readDiscovery(settings),
@@ -160,8 +164,8 @@ function readClustering(settings: Settings) {
     electsEarly: settings.bool("early-election"),
     repeatsLostWrites: settings.bool("repeat-lost-writes"),
     followerCommit: settings.bool("follower-commit"),
-    earlyApply: settings.bool("early-apply"),
-    redirectsClients: settings.bool("redirect-clients"),
+    earlyApply: isOnForClients("early-apply"),
+    redirectsClients: isOnForClients("redirect-clients"),
     allowsUnpatchedPeers: settings.bool("allow-unpatched-peers"),
     dropsV2Keys: settings.list("v2-deprecation").some((stage) => stage !== "write-only"),
     forceNewCluster: settings.bool("force-new-cluster"),

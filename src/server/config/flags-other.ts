@@ -131,6 +131,14 @@ export const otherFlags: readonly FlagRow[] = [
     "Interval at which the leader compares the data hashes of all members; 0 = disabled.",
   ),
   row(
+    "compare-hashes",
+    "bool",
+    "true",
+    "features",
+    "After each compaction, compare this member's data with the others', and replace it if a majority has other data.",
+    { isOwn: true, etcdDefault: "false" },
+  ),
+  row(
     "scrub-interval",
     "duration",
     "24h",
@@ -143,7 +151,7 @@ export const otherFlags: readonly FlagRow[] = [
     "duration",
     "1m",
     "features",
-    "Interval of the compaction hash check (needs gate CompactHashCheck).",
+    "Interval at which --compare-hashes and the gate CompactHashCheck look for a new compaction.",
   ),
   row(
     "compaction-batch-limit",

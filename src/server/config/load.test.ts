@@ -47,6 +47,7 @@ test("every option of the reference is in the table once, with its variable", ()
   const archive = ["archive", "archive-interval", "backup-recipients"];
   const limits = [
     "scrub-interval",
+    "compare-hashes",
     "space-monitor",
     "memory-limit",
     "rate-limits",

@@ -175,7 +175,8 @@ function found(problem: string | undefined): readonly string[] {
 
 /** A voter that gets `--observer` by mistake must still start, so its usual options only cause warnings. */
 function checkObserver(settings: Settings, warn: (message: string) => void): string | undefined {
-  if (settings.bool("rejoin")) warn("--rejoin is off with --observer, which changes no members");
+  if (settings.isSet("rejoin") && settings.bool("rejoin"))
+    warn("--rejoin is off with --observer, which changes no members");
   if (settings.list("feature-gates").includes(switchedOn(INITIAL_CORRUPT_CHECK)))
     warn(
       `${INITIAL_CORRUPT_CHECK} is off with --observer: the voters would read their whole stores`,

@@ -26,6 +26,7 @@ export { LearnerPromoter } from "./learner-promoter.ts";
 export { LeaseExpiry } from "./lease-expiry.ts";
 export { MainThreadLoad } from "./main-thread-load.ts";
 export { type Load, MemoryRelease } from "./memory-release.ts";
+export { OwnHashCheck } from "./own-hash-check.ts";
 export { PrefixCounter } from "./prefix-counter.ts";
 export { disarmRemovedMembers } from "./removed-member-alarms.ts";
 export { Scrubber } from "./scrubber.ts";

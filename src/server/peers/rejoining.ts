@@ -49,6 +49,8 @@ const TIMEOUT_MS_MAX = 8000;
 const PAUSE_MS = 250;
 /** An unchanged reason for waiting is logged again after this time. */
 const REPEAT_LOG_MS = 60_000;
+/** The members of a new cluster seldom start at the same moment, so a wait this short is no warning. */
+const FIRST_START_MS = 10_000;
 
 export interface RejoiningDependencies {
   readonly client: PeerClient;
@@ -79,7 +81,8 @@ export class PeerRejoining implements Rejoining {
   readonly #dependencies: RejoiningDependencies;
   #timeoutMs = TIMEOUT_MS_MIN;
   #isLateFirstStart = false;
-  #logged = { text: "", atMs: 0 };
+  #waitsSinceMs: number | undefined;
+  #logged = { text: "", atMs: 0, isUsual: false };
 
   constructor(dependencies: RejoiningDependencies) {
     this.#dependencies = dependencies;
@@ -184,13 +187,17 @@ export class PeerRejoining implements Rejoining {
   #report(text: string, mayBeFirstStart: boolean): void {
     const { clock, logger, waiting } = this.#dependencies;
     const atMs = clock.monotonicMs();
-    if (text === this.#logged.text && atMs - this.#logged.atMs < REPEAT_LOG_MS) return;
-    this.#logged = { text, atMs };
+    this.#waitsSinceMs ??= atMs;
+    const isUsual = mayBeFirstStart && atMs - this.#waitsSinceMs < FIRST_START_MS;
+    const logged = this.#logged;
+    const isRepeated = text === logged.text && isUsual === logged.isUsual;
+    if (isRepeated && atMs - logged.atMs < REPEAT_LOG_MS) return;
+    this.#logged = { text, atMs, isUsual };
     waiting(text);
     const message = mayBeFirstStart
       ? "waiting to bootstrap or rejoin a cluster"
       : "this member has lost its data, and joins again";
-    logger.log("warn", CALLER, message, { step: text });
+    logger.log(isUsual ? "info" : "warn", CALLER, message, { step: text });
   }
 
   /** Any voter forwards the proposal to the leader. All members reject a change that is made twice. */

@@ -212,7 +212,11 @@ test("snapshot list describes each file, and --from refuses a newest backup with
   mkdirSync(directory);
   const old = join(directory, "etcd-2020-01-01T000000Z.db");
   copyFileSync(SNAPSHOT, old);
-  const { clientUrl } = await startMember(`--backup-dir=${directory}`, "--backup-command=exit 3");
+  const { clientUrl } = await startMember(
+    `--backup-dir=${directory}`,
+    "--backup-command=exit 3",
+    "--rejoin=false",
+  );
   await vi.waitFor(async () => {
     expect(await metricsText(clientUrl)).toContain("\netcdx_backup_failing 1\n");
   }, PATIENCE);

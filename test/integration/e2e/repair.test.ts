@@ -103,7 +103,7 @@ test("a start after a crash finds a corrupt page, and without peers serves the o
 
 test("without --rejoin, a read of a corrupt page fails, and the log has the remedy", async () => {
   const dataDir = await corruptDataDir([]);
-  const server = await startIn(dataDir);
+  const server = await startIn(dataDir, { args: ["--rejoin=false"] });
   await expect(clientOf(server).unary(KVService.range, { key: Buffer.from("k0") })).rejects.toThrow(
     "its store is corrupt",
   );

@@ -80,7 +80,7 @@ test("--repeat-lost-writes learns that the caller of a put, a grant or a lock ha
 });
 
 test("--initial-cluster-state=existing wants others that know the cluster", async () => {
-  const joining = startMember("--initial-cluster-state=existing");
+  const joining = startMember("--initial-cluster-state=existing", "--rejoin=false");
   await expect(joining).rejects.toThrow("cannot fetch cluster info from peer urls");
 });
 

@@ -138,6 +138,7 @@ test("--peer-client-cert-file and --peer-client-key-file are shown to other memb
     `--peer-client-cert-file=${alice.certFile}`,
     `--peer-client-key-file=${alice.keyFile}`,
     "--initial-cluster-state=existing",
+    "--rejoin=false",
     `--initial-cluster=m1=http://localhost:2380,other=${otherUrl}`,
   );
   await expect(starting).rejects.toThrow();

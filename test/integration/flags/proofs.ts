@@ -180,6 +180,7 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "unsafe-no-fsync": [`${ownFlags}/member.test.ts`, "--unsafe-no-fsync"],
   "allow-unpatched-peers": ["test/interop/unpatched-peers.test.ts", "--allow-unpatched-peers"],
   "v2-deprecation": ["test/interop/takeover.test.ts", "--v2-deprecation"],
+  "compare-hashes": ["test/interop/differing-member.test.ts", "--compare-hashes"],
   "force-new-cluster": [`${ownFlags}/clustering.test.ts`, "--force-new-cluster"],
   "config-file": ["src/commands/server/run.test.ts", "the configuration file is read"],
   "check-config": ["src/commands/server/check.test.ts", "tells what holds"],

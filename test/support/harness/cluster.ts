@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import {
   ClusterService,
@@ -83,6 +83,8 @@ export class TestCluster {
   readonly #options: ClusterOptions;
   /** How many members there ever were: new ones never reuse the directory of a removed one. */
   #named = 0;
+  /** With `--rejoin`, a first start waits for all members, and one beside etcd may take a new ID. */
+  #bootstrapsAsEtcd = false;
 
   private constructor(parentDir: string, options: ClusterOptions) {
     this.#parentDir = parentDir;
@@ -99,6 +101,8 @@ export class TestCluster {
     for (const command of commands) cluster.members.push(await cluster.#newMember(command));
     await options.prepare?.(cluster.members, cluster.#list());
     const { absent = [] } = options;
+    cluster.#bootstrapsAsEtcd =
+      absent.length > 0 || commands.some(({ name }) => !name.startsWith("etcdx"));
     const present = commands.flatMap((_, at) => (absent.includes(at) ? [] : [at]));
     const starts = await Promise.allSettled(present.map((at) => cluster.run(at)));
     const failed = starts.find((start) => start.status === "rejected");
@@ -154,14 +158,18 @@ export class TestCluster {
   }
 
   #flags(at: number): string[] {
-    const { name, peerUrl, ports } = this.member(at);
+    const { name, peerUrl, ports, command, dataDir } = this.member(at);
     const { args = [], argsOf, security, hasDefaultTimeouts } = this.#options;
+    const isFirstStart = !existsSync(dataDir);
+    const skipsRejoin =
+      isFirstStart && this.#bootstrapsAsEtcd && command.name === "etcdx" && !command.isShipped;
     return [
       `--name=${name}`,
       `--initial-advertise-peer-urls=${peerUrl}`,
       `--initial-cluster=${this.#list()}`,
       ...(security === undefined ? [] : securityFlags(ports, security)),
       ...(hasDefaultTimeouts ? [] : [`--election-timeout=${ELECTION_TIMEOUT_MS}`]),
+      ...(skipsRejoin ? ["--rejoin=false"] : []),
       ...args,
       ...(argsOf?.(at) ?? []),
     ];

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { KVService, MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
+import { TestCluster } from "../support/harness/cluster.ts";
+import { etcdxCommand, genuineCommand } from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
+
+test.each([genuineCommand() ?? []].flat())(
+  "--compare-hashes: a member with a value that $name has damaged is repaired without an alarm",
+  async (etcd) => {
+    const args = ["--compact-hash-check-time=500ms", "--snapshot-count=2"];
+    const cluster = await TestCluster.start([etcd, etcd, etcd], tempDir(), { args });
+    onTestFinished(() => cluster.dispose());
+    const key = "balance";
+    const valueAt = async (at: number) =>
+      Buffer.from(
+        (await cluster.ask(at, (client) => client.unary(KVService.range, { key }))).kvs[0]?.value ??
+          [],
+      ).toString();
+    await cluster.ask(2, (client) => client.unary(KVService.put, { key, value: "VALUE-1000" }));
+    await cluster.kill(2, "SIGTERM");
+    const damaged = Object.assign(cluster.member(2), { command: etcdxCommand() });
+    const database = join(damaged.dataDir, "member/snap/db");
+    writeFileSync(
+      database,
+      readFileSync(database, "latin1").replaceAll("VALUE-1000", "VALUE-9000"),
+      "latin1",
+    );
+    const member = await cluster.run(2);
+    expect(await valueAt(2)).toBe("VALUE-9000");
+
+    await cluster.ask(0, (client) =>
+      client.unary(KVService.compact, { revision: 2, physical: true }),
+    );
+    expect((await member.exited()).code).toBe(1);
+    expect(member.log).toContain("differ from those of a majority");
+    await cluster.run(2);
+    expect(await valueAt(2)).toBe("VALUE-1000");
+    expect(
+      (await cluster.ask(0, (client) => client.unary(MaintenanceService.alarm, {}))).alarms,
+    ).toEqual([]);
+  },
+);
