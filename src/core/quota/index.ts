@@ -2,6 +2,7 @@
 
 /** The reserve below the quota, and quotas by prefix: which puts a member proposes (ADR 60). */
 export { type Admission, type Excess, excessOf } from "./admission.ts";
+export { COMPACTOR_KEY, isCompactorBranch } from "./compactor-write.ts";
 export { type PrefixQuota, PrefixUsage, patternsOf } from "./prefix-usage.ts";
 export {
   bytesOf,

@@ -2,6 +2,7 @@
 
 import { binaryString } from "../../base/binary-string.ts";
 import {
+  COMPACTOR_KEY,
   type Limit,
   type PrefixRule,
   patternsOf,
@@ -25,8 +26,6 @@ import type { Settings } from "./settings.ts";
 const EXAMPLE = '"prefix=/tenants/*/ bytes=200MiB" or "prefix=/registry/*/ bytes=25%"';
 /** A smaller size most likely lacks its unit. */
 const BYTES_MIN = 1000;
-/** kube-apiserver writes this key before each compaction, so a limit on it could never end. */
-const ALWAYS_EXEMPT = "compact_rev_key";
 
 export function readQuotaRules(settings: Settings): QuotaRules {
   const rules = ruleTexts(settings, "prefix-quotas").map(parsePrefixRule);
@@ -35,7 +34,7 @@ export function readQuotaRules(settings: Settings): QuotaRules {
     prefixes: rules.filter((rule) => typeof rule !== "string"),
     exempt: [
       ...new Set([
-        ALWAYS_EXEMPT,
+        COMPACTOR_KEY,
         ...ruleTexts(settings, "quota-exempt-prefixes").map(unquoted).map(asBytes),
       ]),
     ],

@@ -61,6 +61,10 @@ export class QuotaGate {
     this.#dependencies = dependencies;
   }
 
+  get isDiskLow(): boolean {
+    return this.#isDiskLow;
+  }
+
   get waitingWrites(): number {
     return this.#waiting.length;
   }

@@ -166,6 +166,23 @@ test("--quota-backend-bytes is what the status tells", async () => {
   expect((await client.unary(MaintenanceService.status, {})).dbSizeQuota).toBe(123_456_789);
 });
 
+test("under NOSPACE, the write that precedes a compaction of Kubernetes passes, and no other", async () => {
+  const { client } = await startMember("--quota-backend-bytes=1000000");
+  const put = () => client.unary(KVService.put, { key: "a", value: new Uint8Array(50_000) });
+  const fill = async (): Promise<never> => put().then(fill);
+  const write = (key: string) =>
+    client.unary(KVService.txn, {
+      success: [{ requestPut: { key, value: "1" } }],
+      failure: [{ requestRange: { key } }],
+    });
+  await expect(fill()).rejects.toThrow("database space exceeded");
+  await expect(write("compact_rev_kez")).rejects.toThrow("database space exceeded");
+  const { header } = await write("compact_rev_key");
+  await expect(put()).rejects.toThrow("database space exceeded");
+  await client.unary(KVService.compact, { revision: header?.revision ?? 0, physical: true });
+  await vi.waitFor(put, { interval: 200, timeout: 30_000 });
+});
+
 test("--space-monitor disarms NOSPACE when space is free", async () => {
   const flags = ["--quota-backend-bytes=1000000"];
   const [watching, other] = [

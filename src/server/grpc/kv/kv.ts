@@ -128,8 +128,12 @@ export class KvService {
       ? (checkWrite(request, this.#txnOperationsMax()) ?? this.#quotas.rejection(call, request))
       : undefined;
     if (rejection !== undefined) refuse(call, rejection);
-    else if (this.#space.admits(request)) this.#proposeWithRoom(call, prepared, messageBytes);
+    else if (this.#hasRoom(call, request)) this.#proposeWithRoom(call, prepared, messageBytes);
     else this.#space.wait(call, request, () => this.#proposeWithRoom(call, prepared, messageBytes));
+  }
+
+  #hasRoom(call: UnaryCall, request: Request): boolean {
+    return this.#space.admitsCompactor(request, this.#access, call) || this.#space.admits(request);
   }
 
   #proposeWithRoom(call: UnaryCall, prepared: PreparedRequest, messageBytes: number): void {
