@@ -124,7 +124,7 @@ export const grpcProxy = [
 ];
 
 /** Forwards etcd's API to a cluster until a signal arrives. */
-async function run({ values, words, terminal, environment }: Call): Promise<number> {
+async function run({ program, values, words, terminal, environment }: Call): Promise<number> {
   const problem = problemOf(values);
   if (problem !== undefined) {
     terminal.error(`${problem}\n`);
@@ -137,7 +137,11 @@ async function run({ values, words, terminal, environment }: Call): Promise<numb
   const address = values.text("listen-addr");
   let proxy: GrpcProxy;
   try {
-    proxy = await GrpcProxy.start(await configOf(values), systemClock, logger);
+    proxy = await GrpcProxy.start(
+      await configOf(values, program.isExact === true),
+      systemClock,
+      logger,
+    );
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     terminal.error(`${error.message}\n`);
@@ -184,7 +188,7 @@ function problemOfVersions(values: FlagValues): string | undefined {
   return tlsRangeProblem(min, max, suites) ?? cipherProblem(suites);
 }
 
-async function configOf(values: FlagValues): Promise<GrpcProxyConfig> {
+async function configOf(values: FlagValues, isEtcd: boolean): Promise<GrpcProxyConfig> {
   const syncIntervalMs = wholeMs(values, "endpoints-auto-sync-interval");
   const certFile = values.text("cert");
   const prefix = values.text("resolver-prefix");
@@ -208,6 +212,7 @@ async function configOf(values: FlagValues): Promise<GrpcProxyConfig> {
       syncIntervalMs,
     },
     namespace: values.text("namespace"),
+    prefixesLocks: !isEtcd,
     advertisedUrl: values.text("advertise-client-url"),
     registration:
       prefix === "" ? undefined : { prefix, ttlSeconds: Number(values.bigint("resolver-ttl")) },

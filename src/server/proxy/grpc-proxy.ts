@@ -40,6 +40,8 @@ export interface GrpcProxyConfig {
   readonly cluster: Omit<ClusterLinkOptions, "logger">;
   /** Prefix of every key in the cluster; empty for none. */
   readonly namespace: string;
+  /** Whether the names of locks and elections get that prefix too. */
+  readonly prefixesLocks: boolean;
   /** The address shown in the member list instead of the members; empty to show the members. */
   readonly advertisedUrl: string;
   /** The prefix and TTL of the proxies' registration keys; undefined for no registration. */
@@ -105,6 +107,7 @@ export class GrpcProxy {
       link,
       clock,
       namespace,
+      prefixesLocks: config.prefixesLocks,
       cache: new RangeCache(() => clock.monotonicMs()),
       counts: { hits: 0, misses: 0 },
       ordering: config.isOrdered ? new Ordering() : undefined,

@@ -40,13 +40,28 @@ export function fail(call: UnaryCall | StreamCall, error: unknown): void {
   else call.fail(GrpcCode.internal, `etcdx: ${errorText(error)}`);
 }
 
+/** Changes the encoded messages of a method on their way. The request is borrowed, and the result must not be. */
+export interface Rewrite {
+  readonly request: (message: Uint8Array) => Uint8Array;
+  readonly response: (message: Uint8Array) => Uint8Array;
+}
+
+const UNCHANGED: Rewrite = {
+  request: (message) => Uint8Array.from(message),
+  response: (message) => message,
+};
+
 /** A method with one request and one response from the cluster. */
-export function passOn({ link, clock }: ProxyDependencies, path: string): Method {
+export function passOn(
+  { link, clock }: ProxyDependencies,
+  path: string,
+  rewrite = UNCHANGED,
+): Method {
   return {
     kind: "unary",
     handler: (call, message) => {
-      const request = Uint8Array.from(message);
-      answer(call, clock, (options) => link.call(path, request, options));
+      const request = rewrite.request(message);
+      answer(call, clock, (options) => link.call(path, request, options).then(rewrite.response));
     },
   };
 }
@@ -54,10 +69,12 @@ export function passOn({ link, clock }: ProxyDependencies, path: string): Method
 /** Writes the messages of a stream, no faster than the client accepts them. */
 export class Relay {
   readonly #call: StreamCall;
+  readonly #rewrite: Rewrite["response"];
   #room = Promise.withResolvers<void>();
 
-  constructor(call: StreamCall) {
+  constructor(call: StreamCall, rewrite = UNCHANGED.response) {
     this.#call = call;
+    this.#rewrite = rewrite;
   }
 
   drained(): void {
@@ -68,7 +85,8 @@ export class Relay {
     try {
       for await (const message of stream) {
         this.#room = Promise.withResolvers();
-        if (!this.#call.write(message) && !this.#call.ended) await this.#room.promise;
+        if (!this.#call.write(this.#rewrite(message)) && !this.#call.ended)
+          await this.#room.promise;
         answered?.(message);
       }
     } finally {
@@ -78,15 +96,19 @@ export class Relay {
 }
 
 /** A method with one request, and a stream of responses from the cluster. */
-export function passOnStream({ link, clock }: ProxyDependencies, path: string): Method {
+export function passOnStream(
+  { link, clock }: ProxyDependencies,
+  path: string,
+  rewrite = UNCHANGED,
+): Method {
   const handler: StreamHandler = (call) => {
     const stop = new AbortController();
     const options = optionsFor(call, clock, stop.signal);
-    const relay = new Relay(call);
-    let request = new Uint8Array(0);
+    const relay = new Relay(call, rewrite.response);
+    let request: Uint8Array = new Uint8Array(0);
     return singleRequest(call, {
       read: (message) => {
-        request = Uint8Array.from(message);
+        request = rewrite.request(message);
       },
       begin: () => {
         const ask = (connection: Connection): Promise<void> =>

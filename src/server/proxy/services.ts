@@ -14,6 +14,7 @@ import type { Method } from "../h2/index.ts";
 import { keepAlive } from "./keep-alive.ts";
 import { emptying, type KvDependencies } from "./kv.ts";
 import type { Namespace } from "./namespace.ts";
+import { namespacedLocks } from "./namespaced-locks.ts";
 import { answer, type ProxyDependencies, passOn, passOnStream } from "./pass-on.ts";
 
 /** A proxy in the member list. */
@@ -23,6 +24,8 @@ export interface AnnouncedProxy {
 }
 
 export interface ServiceDependencies extends KvDependencies {
+  /** Whether locks and elections are in the namespace. In etcd they are not. */
+  readonly prefixesLocks: boolean;
   /** The proxies to list instead of the members; empty to ask the cluster. */
   readonly announced: () => readonly AnnouncedProxy[];
 }
@@ -57,6 +60,9 @@ export function passedOn(dependencies: ServiceDependencies): Map<string, Method>
       passOnStream(dependencies, MaintenanceService.snapshot.path),
     ],
     [ElectionService.observe.path, passOnStream(dependencies, ElectionService.observe.path)],
+    ...(dependencies.namespace !== undefined && dependencies.prefixesLocks
+      ? namespacedLocks(dependencies, dependencies.namespace)
+      : []),
   ]);
 }
 

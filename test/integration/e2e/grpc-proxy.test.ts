@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, onTestFinished, test } from "vitest";
-import { ClusterService } from "../../../src/api/gen/etcdserverpb.ts";
+import { ClusterService, KVService, LeaseService } from "../../../src/api/gen/etcdserverpb.ts";
+import { ElectionService } from "../../../src/api/gen/v3electionpb.ts";
+import { LockService } from "../../../src/api/gen/v3lockpb.ts";
 import { ProxyProcess } from "../../support/harness/proxy-process.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
 import { everything, text } from "../conformance/subjects/requests.ts";
@@ -56,4 +58,31 @@ test("proxies find each other by their keys", async () => {
   expect(kvs.map(({ key }) => text(key))).toEqual(
     (await urls()).map((url) => `n/proxies/${url}`).sort(),
   );
+});
+
+test("locks and elections stay within the namespace", async () => {
+  const store = await Store.open({ command: ownServer() });
+  onTestFinished(() => store.close());
+  const [own, other] = await Promise.all(
+    ["a/", "b/"].map((name) => proxyTo(store.server.endpoint, `--namespace=${name}`)),
+  );
+  if (own === undefined || other === undefined) throw new Error("no proxies");
+  const { ID: lease } = await own.client.unary(LeaseService.leaseGrant, { TTL: 600 });
+  const name = "primary";
+  const { leader } = await own.client.unary(ElectionService.campaign, { name, lease, value: "1" });
+  await own.client.unary(ElectionService.proclaim, { leader, value: "2" });
+  const { kv } = await own.client.unary(ElectionService.leader, { name });
+  expect([kv?.key, kv?.value].map((bytes) => Buffer.from(bytes ?? []).toString())).toEqual([
+    `primary/${lease.toString(16)}`,
+    "2",
+  ]);
+  await expect(other.client.unary(ElectionService.leader, { name })).rejects.toThrow("no leader");
+  await own.client.unary(ElectionService.resign, { leader });
+
+  const { key } = await other.client.unary(LockService.lock, { name, lease });
+  const count = async ({ client }: MemberCalls) =>
+    (await client.unary(KVService.range, { key })).count;
+  expect([await count(own), await count(other)]).toEqual([0, 1]);
+  await other.client.unary(LockService.unlock, { key });
+  expect(await count(other)).toBe(0);
 });

@@ -23,6 +23,7 @@ export async function startProxy(
       syncIntervalMs: 0,
     },
     namespace: "",
+    prefixesLocks: true,
     advertisedUrl: "",
     registration: undefined,
     isOrdered: false,
