@@ -5,6 +5,8 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { KVService, LeaseService } from "../../src/api/gen/etcdserverpb.ts";
+import { GrpcClient } from "../support/harness/grpc-client.ts";
 import {
   distributionCommand,
   etcdxCommand,
@@ -116,3 +118,29 @@ test.each(olderCommands().filter(({ name }) => name === "etcd 3.5"))(
     await after.dispose();
   },
 );
+
+test("a lease whose end would exceed the memory limit prevents a takeover until the limit is raised", async () => {
+  const [etcd = etcdx] = programs;
+  const dataDir = tempDir();
+  const before = await ServerProcess.start(etcd, { dataDir, args: ["--unsafe-no-fsync"] });
+  const client = new GrpcClient(before.endpoint);
+  const { ID: lease } = await client.unary(LeaseService.leaseGrant, { TTL: 3600 });
+  for (let txn = 0; txn < 12; txn++) {
+    const keys = Array.from({ length: 100 }, (_, at) => `${txn}/${at}/`.padEnd(10_000, "k"));
+    await client.unary(KVService.txn, {
+      success: keys.map((key) => ({ requestPut: { key, lease } })),
+    });
+  }
+  client.close();
+  await before.kill("SIGTERM");
+  const limited = (limit: string) => ({
+    dataDir,
+    ports: before.ports,
+    args: [`--memory-limit=${limit}`],
+  });
+  await expect(ServerProcess.start(etcdx, limited("256MiB"))).rejects.toThrow(
+    "with 1200 keys would need",
+  );
+  expect(existsSync(join(dataDir, "member/snap/db"))).toBe(true);
+  await (await ServerProcess.start(etcdx, limited("1GiB"))).dispose();
+});

@@ -30,10 +30,12 @@ import type { Tracing } from "../tracing/index.ts";
 import { type Assembly, assemble } from "./assembly.ts";
 import { Cleanup } from "./cleanup.ts";
 import { initialCorruption, watchStore } from "./corruption.ts";
+import { rejectLargeLeases } from "./imported-leases.ts";
 import { MembershipLog } from "./logs/membership-log.ts";
 import { logQuota } from "./logs/quota-log.ts";
 import { logBeginning, logServing, logSettings, logStore } from "./logs/start-log.ts";
 import { startCompaction, startJobs, startMember } from "./member-jobs.ts";
+import { memoryBudget } from "./memory-budget.ts";
 import { exposureProblem } from "./observer/exposure.ts";
 import { isVoter } from "./observer/snapshot-pacing.ts";
 import { publishWhenSafe, rejectOldPeers } from "./old-peers.ts";
@@ -245,6 +247,7 @@ export class MemberRun {
     await takeOverGoDirectory(disk, paths, {
       clock,
       logger,
+      checkImported: (store) => rejectLargeLeases(store, memoryBudget(this.#config).entryBytesMax),
       dropsV2Keys: this.#config.dropsV2Keys,
       checkPeers: (peers, hasAuth) =>
         rejectOldPeers(this.#ports.client, this.#config.forceNewCluster ? [] : peers, {

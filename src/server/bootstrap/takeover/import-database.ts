@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { Disk } from "../../../base/contracts/disk.ts";
 import { DIRECTORY_MODE } from "../../../base/file-modes.ts";
-import { openLmdbBackend } from "../../../core/backend/index.ts";
+import { type Backend, openLmdbBackend, readOnlyBackend } from "../../../core/backend/index.ts";
 import { BoltError } from "../../../core/bolt/index.ts";
 import { EtcdDbError } from "../../../core/etcd-db/index.ts";
 import type { Member } from "../../../core/membership/index.ts";
@@ -21,6 +21,8 @@ const CALLER = "takeover/import-database.ts";
 export interface TakeoverDependencies extends ImportDependencies {
   /** Rejects if the member's peers cannot run together with this version. */
   readonly checkPeers?: (peers: readonly Member[], hasAuth: boolean) => Promise<void>;
+  /** Throws if this member could not serve the imported store, which it only reads. */
+  readonly checkImported?: (store: Backend) => void;
   /** Whether keys of the v2 API may be left behind. */
   readonly dropsV2Keys?: boolean;
 }
@@ -59,6 +61,7 @@ export async function importDatabase(
     const options = { boundary, withMembership: database.hasMembership };
     const rows = await importRows(disk, importing, database.reader, options, dependencies);
     await completeMembership(disk, paths, importing, database, log);
+    checkImported(disk, paths, importing, dependencies);
     const tookMs = Math.round(clock.monotonicMs() - startMs);
     const fields = {
       rows,
@@ -73,6 +76,21 @@ export async function importDatabase(
     file.close();
   }
   disk.syncDirectory(importing);
+}
+
+function checkImported(
+  disk: Disk,
+  { storeFile }: DataPaths,
+  store: string,
+  dependencies: TakeoverDependencies,
+): void {
+  if (dependencies.checkImported === undefined) return;
+  const file = disk.open(join(store, basename(storeFile)), "read");
+  try {
+    dependencies.checkImported(readOnlyBackend(file));
+  } finally {
+    file.close();
+  }
 }
 
 /** The database never gets ahead of the WAL: a WAL that ends earlier has lost its end. */
