@@ -8,9 +8,9 @@ initial-advertise-peer-urls: http://10.0.0.1:2380
 initial-cluster: n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380
 # History older than this is compacted. Without compaction, it fills the quota.
 auto-compaction-retention: 1h
-# One member saves a backup each hour. Here they share the data volume: older ones are deleted early to
-# keep space for the store, and all are lost with the disk. Upload them, or use another volume and add it
-# to ReadWritePaths= in the unit.
+# One member saves a backup each hour. Here they share the data volume: all are lost with the disk, and if
+# 48 do not fit, older ones are deleted early, which raises an alert. Upload them, or use another volume
+# and add it to ReadWritePaths= in the unit.
 backup-dir: /var/lib/etcdx/backups
 # Recommended: the writes between backups, an upload of both, and a record of who changed what.
 # archive: true

@@ -203,8 +203,8 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          # Holds the default quota of 2 GiB: see docs/space.md#disk-space. Backups are deleted early to
-          # fit. An installed StatefulSet must keep the size that it has.
+          # Holds the default quota of 2 GiB: see docs/space.md#disk-space. If 48 backups do not fit, older
+          # ones are deleted early, which raises an alert. An installed StatefulSet must keep its size.
           requests: { storage: 20Gi }
 ---
 apiVersion: v1
