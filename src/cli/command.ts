@@ -50,6 +50,8 @@ export interface Command {
   readonly flags: Flags;
   /** Whether it is also a topic of `etcdx`, as `top` is. */
   readonly isTopic?: boolean;
+  /** For a command without arguments: what someone who gives one probably wants. */
+  readonly insteadOfArgument?: string;
   /** The exit code after a bad flag, if 1 has another meaning. */
   readonly usageExitCode?: number;
   /** Flags that etcd's command lacks: ours has them only under its own name. */

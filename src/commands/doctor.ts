@@ -23,6 +23,7 @@ export const doctor = command({
   group: CtlGroup.maintenance,
   isOwn: true,
   isTopic: true,
+  insteadOfArgument: "--endpoints names members",
   summary: "Says what is wrong with a cluster, and what to do",
   description:
     "Says what is wrong with a cluster, and what to do. It changes no data, and also works on etcd\n" +
@@ -53,8 +54,6 @@ export const doctor = command({
 async function run(call: Call): Promise<number> {
   for (const name of ["bundle", "html"]) rejectDash(call.values.text(name), `--${name}`);
   const { values, terminal } = call;
-  if (call.positional.length > 0)
-    throw badArguments("doctor takes no arguments: --endpoints names members");
   const [from, scans] = [values.text("from"), values.bool("scan")];
   const tools = await import("../doctor/index.ts");
   const isBundle = from !== "" && !tools.isBackupLocation(from);

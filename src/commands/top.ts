@@ -3,7 +3,6 @@
 import { type Call, command } from "../cli/command.ts";
 import { openSession } from "../cli/connect.ts";
 import { dataTextOf, pollingFlags } from "../cli/ctl/polling.ts";
-import { badArguments } from "../cli/failures/exit-code.ts";
 import { boolFlag } from "../cli/flags/flag.ts";
 import { CtlGroup } from "../cli/help/command-groups.ts";
 import { isInteractive } from "../cli/terminal/interactive.ts";
@@ -13,6 +12,7 @@ export const top = command({
   group: CtlGroup.maintenance,
   isOwn: true,
   isTopic: true,
+  insteadOfArgument: "--endpoints names members",
   summary: "Shows a live view of the cluster",
   description:
     "Shows a live view of the cluster. The last lines of the screen name its keys, ? explains them.\n\n" +
@@ -34,10 +34,6 @@ export const top = command({
 });
 
 async function run(call: Call): Promise<number> {
-  if (call.positional.length > 0) {
-    const text = "top takes no arguments: --endpoints names members";
-    throw badArguments(text);
-  }
   const { format, options, context } = await openSession(call);
   const dataText = await dataTextOf(format);
   // The screen itself shows calls that fail or wait.

@@ -28,8 +28,9 @@ export function rejectIgnoredInput(command: Command, { values, positional, words
   if (flag !== undefined) throw badArguments(`write ${flag} ${duration} without the word ago`);
   const [stray] =
     command.words.length === 0 || Object.keys(command.args).length > 0 ? [] : positional;
-  if (stray !== undefined)
-    throw badArguments(`${command.words.join(" ")} takes no argument, but got ${goQuote(stray)}`);
+  if (stray === undefined) return;
+  const problem = `${command.words.join(" ")} takes no argument, but got ${goQuote(stray)}`;
+  throw badArguments([problem, command.insteadOfArgument ?? []].flat().join("; "));
 }
 
 /** @throws {CommandFailure} for the name that means the standard output in other programs */

@@ -8,6 +8,7 @@ import { serverFlags } from "./server-flags.ts";
 
 export const backup = command({
   words: ["backup"],
+  insteadOfArgument: "for one snapshot, use ctl snapshot save FILE",
   summary: "Backs up a running cluster continuously, as a client",
   description:
     "Saves snapshots of an etcd or etcdx cluster, and records every write in between with a watch, for " +

@@ -24,9 +24,7 @@ export interface Settings {
 }
 
 /** The server's parser reads the flags, so that they have its defaults and its errors. */
-export function readSettings({ values, positional }: Call): Settings {
-  if (positional.length > 0)
-    throw badArguments("backup takes no arguments: for one snapshot, use ctl snapshot save FILE");
+export function readSettings({ values }: Call): Settings {
   const dataDir = values.text("data-dir");
   if (dataDir === "") throw badArguments("--data-dir is required");
   const given = Object.keys(serverFlags).filter((name) => values.changed(name));

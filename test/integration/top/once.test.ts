@@ -66,7 +66,7 @@ test("words that it does not know are refused", async () => {
   const { code, stderr } = await runCtl(["top", "n1"]);
   expect([code, stderr]).toEqual([
     128,
-    "Error: top takes no arguments: --endpoints names members\n",
+    'Error: top takes no argument, but got "n1"; --endpoints names members\n',
   ]);
 });
 

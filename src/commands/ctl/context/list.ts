@@ -4,7 +4,6 @@ import { errorText } from "../../../base/error-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { fieldText, shownContext, withRecords } from "../../../cli/contexts/context-call.ts";
 import { ContextStore } from "../../../cli/contexts/context-store.ts";
-import { badArguments } from "../../../cli/failures/exit-code.ts";
 
 export const contextList = command({
   words: ["context", "list"],
@@ -15,7 +14,6 @@ export const contextList = command({
 });
 
 function run(call: Call): Promise<number> {
-  if (call.positional.length > 0) throw badArguments("context list takes no arguments");
   const store = new ContextStore(call.environment);
   return withRecords(call, (records) => {
     const names = store.names();
