@@ -238,8 +238,8 @@ test("edit asks before it replaces JSON by something else, and names the context
   rmSync(join(kept, ".."), { recursive: true });
   expect(error).toContain("[open] The value is no longer valid JSON. Save it? [y/N]");
   expect(await ctl("edit /json")).toMatchObject({
-    out: "OK\n",
-    error: expect.stringContaining("Warning"),
+    code: 1,
+    error: expect.stringContaining("no longer valid JSON, which only put accepts"),
   });
 });
 

@@ -32,7 +32,8 @@ async function failure(...words: readonly string[]): Promise<string> {
 
 /** A stopped member's directory with revisions 2 to 5, each in a segment of its own. */
 async function fourSegments(...flags: readonly string[]) {
-  const member = await archivedMember(...flags);
+  // Without --rejoin, equal flags give an equal cluster ID.
+  const member = await archivedMember("--rejoin=false", ...flags);
   for (const value of ["2", "3", "4", "5"])
     await member.archived(await member.etcd.put("k", value));
   await member.stop();
@@ -67,7 +68,7 @@ test("--archive and --archive-interval: a revision, a time or the latest state i
   expect(await latest.values("/")).toBe("/a=2 /last=written just before the stop");
   expect((await latest.ctl("user", "list")).stdout).toBe("");
   expect((await latest.ctl("get", "/a", `--rev=${revision}`)).stderr).toContain("compacted");
-  expect(await (await restored("--from", directory)).values("/")).toBe("");
+  expect(await (await restored("--from", directory)).values("/")).toBe(await latest.values("/"));
 });
 
 test("what cannot be restored is an error that names the nearest point", async () => {
@@ -212,9 +213,7 @@ test("--backup-recipients: no value is readable in the directory, and either key
   expect(await replayed.values("k")).toBe("k=top secret too");
   expect(await failure(backup)).toContain("is encrypted: set --identity");
   expect(await failure(backup, "--identity", stranger)).toContain("is encrypted to other keys");
-  expect((await snapshot("status", backup)).stderr).toContain(
-    "is encrypted; decrypt it with age -d",
-  );
+  expect((await snapshot("status", backup)).stderr).toContain("is encrypted: set --identity");
   writeFileSync(stranger, recipients[0] ?? "");
   expect(await failure(backup, "--identity", stranger)).toContain("it has a public key");
   writeFileSync(backup, readFileSync(backup).subarray(0, -1));

@@ -139,7 +139,7 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
     expect(listed).toMatchObject([{ state: "ok", recoverableTo: { revision: 5 } }]);
     expect(s3.requests.join()).toContain("continuation-token");
     expect(await restored(...from, "--to=latest")).toBe("k=last");
-    expect(await restored(...from)).toBe("");
+    expect(await restored(...from)).toBe("k=last");
     const { clientUrl, etcd } = await connected();
     await etcd.put("new", "v");
     const diff = await etcdx("ctl", `--endpoints=${clientUrl}`, "diff", ...from);

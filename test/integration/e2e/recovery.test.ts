@@ -89,14 +89,15 @@ test("history, undo, du and diff work across the revisions that a restore skippe
   };
   await ctl("del k");
   expect(await ctl("undo k")).toBe("Restored k to revision 3\n");
+  const untimed = async () => (await ctl("history k")).replace(/, \d{4}-.*/g, "");
   const versions = `revision 3, version 2\ntwo\nrevision ${BUMP + 4}, deleted\nrevision ${BUMP + 5}, version 1\ntwo\n`;
-  expect(await ctl("history k")).toBe(`${versions}oldest available revision: 3\n`);
+  expect(await untimed()).toBe(`${versions}oldest available revision: 3\n`);
   expect(await ctl("du --history")).toBe("9\t1\t5\t.\n");
   expect(await ctl("diff --from-rev 3")).toContain("0 added, 0 changed, 0 deleted");
   expect(await ctl("diff --from-rev 100")).toContain("a restore or a recovery skipped it");
   // Auto compaction by revision lands among the skipped ones.
   await ctl(`compaction ${BUMP}`);
-  expect(await ctl("history k")).toBe(`${versions}oldest available revision: ${BUMP + 3}\n`);
+  expect(await untimed()).toBe(`${versions}oldest available revision: ${BUMP + 3}\n`);
   expect(await ctl("du --history")).toBe("9\t1\t5\t.\n");
 });
 
