@@ -271,7 +271,8 @@ test.for([
     const ended = await ServerProcess.runToEnd(command, {
       dataDir,
       ports,
-      args: [...wrong, ...JOINING],
+      // With --rejoin, the member would wait for the peers that it was given.
+      args: [...wrong, ...JOINING, ...(command.name === "etcdx" ? ["--rejoin=false"] : [])],
     });
     expect((await ended.exited()).code).toBe(1);
     expect(ended.log).toMatch(/cannot fetch cluster info from peer urls/);
