@@ -18,6 +18,8 @@ const OLD_OPTIONS = `auto-compaction-mode: periodic
 experimental-initial-corrupt-check: true
 experimental-watch-progress-notify-interval: 5000000000
 `;
+/** The etcd 3.5 of these tests lacks the last patch that a cluster with authentication needs. */
+const UNPATCHED = "allow-unpatched-peers: true\n";
 
 /** `expect_state VERSION VALUE` checks every member, as a user with a password. */
 const CHECKS = `
@@ -33,7 +35,7 @@ expect_state() {
 }`;
 
 async function etcdCluster(): Promise<Runbook> {
-  const book = await etcdRunbook(etcd ?? "", "3.5", OLD_OPTIONS);
+  const book = await etcdRunbook(etcd ?? "", "3.5", `${OLD_OPTIONS}${UNPATCHED}`);
   book.add(CHECKS);
   return book;
 }

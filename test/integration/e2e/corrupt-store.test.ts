@@ -277,8 +277,15 @@ test("a stream fails if the permissions of its user are corrupt", async () => {
   );
 });
 
+/** A member that can rejoin would exit instead of serving with its corrupt store. */
+const NO_REPAIR = { args: ["--rejoin=false"] };
+
 test("a member whose requests fail is unhealthy only while the others can serve", async () => {
-  const cluster = await TestCluster.start([ownServer(), ownServer(), ownServer()], tempDir());
+  const cluster = await TestCluster.start(
+    [ownServer(), ownServer(), ownServer()],
+    tempDir(),
+    NO_REPAIR,
+  );
   onTestFinished(() => cluster.dispose());
   await cluster.lead(1);
   const server = cluster.member(0).process as ServerProcess;
@@ -303,7 +310,7 @@ test.each(["a corrupt value", "a bad sector"])(
   async (fault) => {
     const switchFile = join(tempDir(), "bad");
     const servers = [badSectorServer(switchFile), ownServer(), ownServer()];
-    const cluster = await TestCluster.start(servers, tempDir());
+    const cluster = await TestCluster.start(servers, tempDir(), NO_REPAIR);
     onTestFinished(() => cluster.dispose());
     await cluster.lead(1);
     const server = cluster.member(0).process as ServerProcess;
