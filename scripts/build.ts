@@ -313,7 +313,7 @@ if (process.argv.includes("--check")) {
   const embed = join(dist, "embed.js");
   // On the banner's line, so that the source map stays correct.
   writeFileSync(embed, `${VERSION_CHECK}${readFileSync(embed, "utf8")}`);
-  copyFileSync(join(root, "src/cli/kubernetes", KUBERNETES_FIELDS), join(dist, KUBERNETES_FIELDS));
+  copyFileSync(join(root, "src/kubernetes", KUBERNETES_FIELDS), join(dist, KUBERNETES_FIELDS));
   if (hasFailpoints) cpSync(join(root, "bin"), join(output, "bin"), { recursive: true });
   else writeBundledNotices(metafiles, dist);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes src/cli/kubernetes/fields.json.br: the messages that Kubernetes stores in etcd, with the
+// Writes src/kubernetes/fields.json.br: the messages that Kubernetes stores in etcd, with the
 // numbers, names and types of their fields, from the `.proto` files of the modules in
 // scripts/kubernetes/go.mod. The Go types beside them define a field's name in JSON and whether it
 // is omitted when empty. Needs Go; only necessary to change the version of Kubernetes.
@@ -9,10 +9,10 @@ import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { brotliCompressSync } from "node:zlib";
 import protobuf from "protobufjs";
-import type { FieldRow, FieldTables } from "../src/cli/kubernetes/field-tables.ts";
+import type { FieldRow, FieldTables } from "../src/kubernetes/field-tables.ts";
 
 const moduleDir = join(import.meta.dirname, "kubernetes");
-const target = join(import.meta.dirname, "../src/cli/kubernetes/fields.json.br");
+const target = join(import.meta.dirname, "../src/kubernetes/fields.json.br");
 const OBJECT_META = "k8s.io.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 
 /**

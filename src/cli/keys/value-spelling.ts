@@ -13,6 +13,6 @@ export async function valueSpelling(
   values: FlagValues,
 ): Promise<(value: Uint8Array) => SpelledValue> {
   if (values.text("decode") === "") return (value) => ({ text: value, member: value });
-  const { decodeKubernetes, kubernetesText } = await import("../kubernetes/decode.ts");
+  const { decodeKubernetes, kubernetesText } = await import("../../kubernetes/decode.ts");
   return (value) => ({ text: kubernetesText(value), member: decodeKubernetes(value) ?? value });
 }

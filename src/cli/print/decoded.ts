@@ -2,7 +2,7 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { exactJson } from "../../base/exact-json.ts";
-import { decodeKubernetes, kubernetesText } from "../kubernetes/decode.ts";
+import { decodeKubernetes, kubernetesText } from "../../kubernetes/decode.ts";
 import { answerTree, type Spell, textOrBytes } from "./answer-tree.ts";
 import { jsonPrinter } from "./json.ts";
 import type { Printer, PrintOptions } from "./printable.ts";

@@ -2,7 +2,7 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { type ByteText, decodeBytes } from "../../base/byte-text.ts";
-import { isCbor, isStoredByKubernetes, UNDECODED } from "../kubernetes/decode.ts";
+import { isCbor, isStoredByKubernetes, UNDECODED } from "../../kubernetes/decode.ts";
 import { kubernetesLines, MANAGED_FIELDS, type View } from "../values/kubernetes-view.ts";
 import { textLines } from "../values/value-lines.ts";
 

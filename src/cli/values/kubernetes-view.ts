@@ -5,7 +5,7 @@
 import { binaryString } from "../../base/binary-string.ts";
 import { decodeBytes } from "../../base/byte-text.ts";
 import { isReadable } from "../../base/terminal-text.ts";
-import { decodeKubernetes, isStoredByKubernetes } from "../kubernetes/decode.ts";
+import { decodeKubernetes, isStoredByKubernetes } from "../../kubernetes/decode.ts";
 import { Omission, objectLines } from "./object-lines.ts";
 
 /** What the user has asked to see. */

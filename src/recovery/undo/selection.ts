@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { scopeOf } from "../../kubernetes/object-key.ts";
 import { KeyPattern } from "./key-pattern.ts";
-import { scopeOf } from "./object-key.ts";
 
 type Flag = "match" | "namespace" | "exclude";
 

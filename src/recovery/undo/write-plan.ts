@@ -5,7 +5,7 @@
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { bytesOf } from "../../base/binary-string.ts";
 import { type CallOptions, type Client, isRpcError } from "../../client/index.ts";
-import { needsItsService } from "./object-key.ts";
+import { needsItsService } from "../../kubernetes/object-key.ts";
 import { restoreKey } from "./restore-key.ts";
 import { isWrite, LEASE_EXPIRED, type Step } from "./undo-plan.ts";
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type ByteText, decodeBytes } from "../../base/byte-text.ts";
-import { decodeKubernetes, isStoredByKubernetes } from "../../cli/kubernetes/decode.ts";
 import { yamlText } from "../../cli/print/yaml-text.ts";
 import type { DifferenceLine } from "../../cli/values/value-difference.ts";
 import { type Form, storedLines } from "../../cli/values/value-lines.ts";
+import { decodeKubernetes, isStoredByKubernetes } from "../../kubernetes/decode.ts";
 import { plain, type Row, row, type Span, type Style } from "../row.ts";
 import { escapeForTerminal, widthOf } from "../text.ts";
 import { colouredJson, colouredYaml } from "./value-colours.ts";

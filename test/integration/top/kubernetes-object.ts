@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { WireWriter } from "../../../src/base/wire-writer.ts";
-import { fieldTables } from "../../../src/cli/kubernetes/field-tables.ts";
+import { fieldTables } from "../../../src/kubernetes/field-tables.ts";
 
 type Members = Readonly<Record<string, unknown>>;
 

@@ -4,9 +4,9 @@
 // value has the prefix `k8s\0` and a message with the type and the encoded object; custom resources
 // are already JSON. Unknown fields are shown under their numbers.
 
-import { decodeBytes } from "../../base/byte-text.ts";
-import { exactJson, parseExactJson } from "../../base/exact-json.ts";
-import { WireError, WireReader } from "../../base/wire-reader.ts";
+import { decodeBytes } from "../base/byte-text.ts";
+import { exactJson, parseExactJson } from "../base/exact-json.ts";
+import { WireError, WireReader } from "../base/wire-reader.ts";
 import { type FieldRow, fieldTables } from "./field-tables.ts";
 
 const PROTOBUF = Buffer.from("k8s\0");

@@ -3,13 +3,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { exactJson } from "../../base/exact-json.ts";
+import { exactJson } from "../base/exact-json.ts";
 import { decodeKubernetes, kubernetesText } from "./decode.ts";
 
 /** Objects written into etcd by Kubernetes' own serializer, with their JSON from Go's encoder. */
 const fixture = join(
   import.meta.dirname,
-  "../../../test/support/fixtures/kubernetes-0.37.4/objects.json",
+  "../../test/support/fixtures/kubernetes-0.37.4/objects.json",
 );
 const objects = JSON.parse(readFileSync(fixture, "utf8")) as readonly {
   readonly stored: string;
