@@ -61,11 +61,20 @@ function stored(reader: WireReader, isBrief: boolean): Members {
     else if (tag >>> 3 === 2) raw = reader.wrapped();
     else reader.skip(tag);
   }
-  const { groups, messages } = fieldTables();
-  const known = messages[`${groups[String(type["apiVersion"])]}.${type["kind"]}`];
+  const known = knownRows(String(type["apiVersion"]), String(type["kind"]));
   const all = known ?? (raw && hasMetadata(raw) ? METADATA_ONLY : []);
   const rows = isBrief ? retyped(all, OBJECT_META, BRIEF_META) : all;
   return { kind: type["kind"], apiVersion: type["apiVersion"], ...(raw && message(raw, rows)) };
+}
+
+function knownRows(apiVersion: string, kind: string): readonly FieldRow[] | undefined {
+  const { groups, messages } = fieldTables();
+  return messages[`${groups[apiVersion]}.${kind}`];
+}
+
+/** The fields of a kind that has metadata. */
+export function objectRows(apiVersion: string, kind: string): readonly FieldRow[] {
+  return knownRows(apiVersion, kind) ?? METADATA_ONLY;
 }
 
 const META = "k8s.io.apimachinery.pkg.apis.meta.v1";

@@ -1,24 +1,72 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The API server stores an object at ROOT/TYPE/NAME, or at ROOT/TYPE/NAMESPACE/NAME. ROOT is one level,
-// usually /registry. TYPE has two levels for Services and Endpoints (services/specs), and for custom resources
-// (example.com/widgets), whose group always has a dot. A name never has a slash.
+// usually /registry. TYPE has two levels for Services and Endpoints (services/specs), for OpenShift's
+// oauth/clients, and for custom resources (example.com/widgets), whose group always has a dot. A name never has a slash.
 
 export type ObjectScope =
   | { readonly kind: "namespaced"; readonly namespace: string }
   | { readonly kind: "cluster-wide" };
 
-/** The scope of the object at a key; a Namespace counts as a part of itself. Undefined for a key of another form. */
+export interface ObjectPlace {
+  /** With both slashes. */
+  readonly root: string;
+  /** The last level of the type. */
+  readonly type: string;
+  /** Empty for a cluster-wide object. A Namespace counts as a part of itself. */
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** Undefined for a key of another form. */
+export function locate(key: string): ObjectPlace | undefined {
+  const [start, root, group = "", ...rest] = key.split("/");
+  const hasTwoLevels = group === "services" || group === "oauth" || group.includes(".");
+  const [type = "", first, second, more] = hasTwoLevels ? rest : [group, ...rest];
+  if (start !== "" || first === undefined || more !== undefined) return undefined;
+  const namespace = second !== undefined || group === "namespaces" ? first : "";
+  return { root: `/${root}/`, type, namespace, name: second ?? first };
+}
+
 export function scopeOf(key: string): ObjectScope | undefined {
-  const [start, , type = "", ...rest] = key.split("/");
-  const [first, ...others] = type === "services" || type.includes(".") ? rest.slice(1) : rest;
-  if (start !== "" || first === undefined || others.length > 1) return undefined;
-  return others.length === 1 || type === "namespaces"
-    ? { kind: "namespaced", namespace: first }
-    : { kind: "cluster-wide" };
+  const { namespace } = locate(key) ?? {};
+  if (namespace === undefined) return undefined;
+  return namespace === "" ? { kind: "cluster-wide" } : { kind: "namespaced", namespace };
+}
+
+/** The roots of one cluster: OpenShift keeps its own kinds beside those of Kubernetes, which come first. */
+export function rootsWith(root: string): readonly [string, ...string[]] {
+  return /^\/(kubernetes|openshift)\.io\/$/.test(root)
+    ? ["/kubernetes.io/", "/openshift.io/"]
+    : [root];
 }
 
 /** The API server deletes the allocation of a Service's address while that Service does not exist. */
 export function needsItsService(key: string): boolean {
   return /^\/[^/]+\/ipaddresses\/[^/]+$/.test(key);
 }
+
+/** The key of the Service with which the API server deletes these Endpoints. */
+export function serviceOfEndpoints(key: string): string | undefined {
+  const service = key.replace(/^(\/[^/]+\/services\/)endpoints\//, "$1specs/");
+  return service === key ? undefined : service;
+}
+
+/** The prefix of a definition's custom resources. Its name is PLURAL.GROUP. */
+export function contentPrefix(key: string): string | undefined {
+  const [, root, plural, group] =
+    /^(\/[^/]+\/)apiextensions\.k8s\.io\/customresourcedefinitions\/([^./]+)\.([^/]+)$/.exec(key) ??
+    [];
+  return group && `${root}${group}/${plural}/`;
+}
+
+/** Whether the control plane creates this key in each namespace, without a record of its author. */
+export function isAutomatic(key: string): boolean {
+  return /^\/[^/]+\/(serviceaccounts\/[^/]+\/default|configmaps\/[^/]+\/kube-root-ca\.crt)$/.test(
+    key,
+  );
+}
+
+/** The keys that no person edits. */
+export const ROUTINE_KEYS =
+  /^(compact_rev_key$|\/[^/]+\/(events|leases|masterleases|peerserverleases|ranges|ipaddresses)\/)/;

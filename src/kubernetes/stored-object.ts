@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { binaryString, bytesOf } from "../base/binary-string.ts";
+import { decodeKubernetes, isCbor, isStoredByKubernetes, objectRows } from "./decode.ts";
+import { JsonPart } from "./json-parts.ts";
+import { scopeOf } from "./object-key.ts";
+import { type Part, type Scalar, withValue } from "./part.ts";
+import { envelopeOf, messagePart } from "./protobuf-parts.ts";
+
+const PROTOBUF = "k8s\0";
+
+export interface OwnerReference {
+  readonly uid?: string;
+  readonly controller?: boolean;
+}
+
+export interface Manager {
+  readonly manager?: string;
+  readonly operation?: string;
+  readonly subresource?: string;
+  readonly time?: string;
+  readonly fieldsV1?: unknown;
+}
+
+export interface Metadata {
+  readonly name?: string;
+  readonly uid?: string;
+  readonly generation?: number;
+  readonly creationTimestamp?: string;
+  readonly deletionTimestamp?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly finalizers?: readonly string[];
+  readonly ownerReferences?: readonly OwnerReference[];
+  readonly managedFields?: readonly Manager[];
+}
+
+/** The fields that recovery looks at, in the kinds that have them. */
+export interface Spec {
+  readonly type?: string;
+  readonly clusterIPs?: readonly string[];
+  readonly ports?: readonly { readonly nodePort?: number }[];
+  readonly healthCheckNodePort?: number;
+  readonly nodeName?: string;
+  readonly terminationGracePeriodSeconds?: number;
+  readonly volumeName?: string;
+  readonly claimRef?: { readonly uid?: string };
+  readonly persistentVolumeReclaimPolicy?: string;
+  readonly renewTime?: string;
+}
+
+/** A value that kube-apiserver has stored, and that can be decoded. */
+export class StoredObject {
+  readonly value: Uint8Array;
+  readonly kind: string;
+  readonly apiVersion: string;
+  readonly metadata: Metadata & { readonly uid: string };
+  readonly spec: Spec;
+  readonly decoded: Readonly<Record<string, unknown>>;
+  #root: Part | undefined;
+
+  private constructor(value: Uint8Array, decoded: Readonly<Record<string, unknown>>) {
+    this.value = value;
+    this.decoded = decoded;
+    this.kind = String(decoded["kind"]);
+    this.apiVersion = String(decoded["apiVersion"]);
+    this.metadata = decoded["metadata"] as StoredObject["metadata"];
+    this.spec = (decoded["spec"] ?? {}) as Spec;
+  }
+
+  /**
+   * Undefined for any other value, also an encrypted one.
+   * @param name the key, as a binary string
+   */
+  static of(name: string, value: Uint8Array | undefined): StoredObject | undefined {
+    const decoded = value && scopeOf(name) && decodeKubernetes(value);
+    const { uid, ...lists } = (decoded?.["metadata"] ?? {}) as Metadata;
+    const isObject = typeof uid === "string" && typeof decoded?.["kind"] === "string";
+    const hasLists = [lists.finalizers, lists.ownerReferences, lists.managedFields].every(
+      (list) => list === undefined || (Array.isArray(list) && !list.includes(null)),
+    );
+    return value && isObject && hasLists ? new StoredObject(value, decoded) : undefined;
+  }
+
+  get isTerminating(): boolean {
+    return Boolean(this.metadata.deletionTimestamp);
+  }
+
+  get owners(): string[] {
+    return (this.metadata.ownerReferences ?? []).flatMap(({ uid }) => uid ?? []);
+  }
+
+  /** Whether a controller creates it again if it is missing. */
+  get isControlled(): boolean {
+    return this.metadata.ownerReferences?.some(({ controller }) => controller) ?? false;
+  }
+
+  get #isJson(): boolean {
+    return this.value[0] === 0x7b;
+  }
+
+  /** Whether the parts of both can be compared. */
+  hasEncodingOf(other: StoredObject): boolean {
+    return this.#isJson === other.#isJson && this.apiVersion === other.apiVersion;
+  }
+
+  /** Whether it is of a kind of Kubernetes itself, and not a custom resource with that kind's name. */
+  is(kind: string): boolean {
+    return this.kind === kind && /^(v1|apps\/|batch\/|[^/]*\.k8s\.io\/)/.test(this.apiVersion);
+  }
+
+  get root(): Part {
+    if (this.#isJson) this.#root ??= new JsonPart(this.decoded);
+    else if (this.#root === undefined) {
+      const { body, wrap } = envelopeOf(binaryString(this.value), PROTOBUF);
+      this.#root = messagePart(body, "", objectRows(this.apiVersion, this.kind), wrap);
+    }
+    return this.#root;
+  }
+
+  /** The value to store for a root that was derived from this one. */
+  encode(root: Part): Uint8Array {
+    return this.#isJson ? Buffer.from(`${root.text}\n`) : bytesOf(root.text);
+  }
+
+  /** The value with other fields, by their paths. */
+  with(values: Readonly<Record<string, Scalar>>, from = this.root): Uint8Array {
+    const set = (root: Part, [path, value]: [string, Scalar]) =>
+      withValue(root, path.split("."), value);
+    return this.encode(Object.entries(values).reduce(set, from));
+  }
+}
+
+/** Whether kube-apiserver has stored a value that cannot be decoded, such as an encrypted one. */
+export function isOpaqueObject(name: string, value: Uint8Array): boolean {
+  return scopeOf(name) !== undefined && (isStoredByKubernetes(value) || isCbor(value));
+}
