@@ -45,8 +45,10 @@ async function runTopic(words: readonly string[]): Promise<number> {
   switch (topic) {
     case "ctl":
       return runCtl(rest, false);
+    case "changes":
     case "doctor":
     case "top":
+    case "undo":
       return runCtl(words, false);
     case "server":
       return runServer("etcdx", rest);
@@ -90,7 +92,19 @@ async function runOwn(words: readonly string[]): Promise<number> {
   return runOclif(words);
 }
 
-const TOPICS = ["backup", "ctl", "dev", "doctor", "init", "observe", "server", "top", "util"];
+const TOPICS = [
+  "backup",
+  "changes",
+  "ctl",
+  "dev",
+  "doctor",
+  "init",
+  "observe",
+  "server",
+  "top",
+  "undo",
+  "util",
+];
 
 /** Shows where a command is that was called without its topic, or the topic with a similar name. */
 async function unknownTopic(word: string): Promise<number> {
@@ -114,7 +128,7 @@ async function completeWords(verb: string, words: readonly string[]): Promise<nu
   const [topic = "", ...rest] = words;
   if (rest.length > 0 && topic === "ctl") return runCtl([verb, ...rest], false);
   if (rest.length > 0 && topic === "util") return runUtil([verb, ...rest], false);
-  if (rest.length > 0 && (topic === "top" || topic === "doctor"))
+  if (rest.length > 0 && ["changes", "doctor", "top", "undo"].includes(topic))
     return runCtl([verb, ...words], false);
   const { answerTopics, answerFlags } = await import("./cli/ctl/complete.ts");
   const described = verb === "__complete";

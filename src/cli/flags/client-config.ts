@@ -3,6 +3,7 @@
 // A client file is a JSON object whose keys are the names of connection flags.
 
 import { dirname, resolve } from "node:path";
+import { isBucketUrl } from "../../base/bucket-url.ts";
 import { errorText } from "../../base/error-text.ts";
 import { goQuote } from "../../base/go-quote.ts";
 import { badArguments } from "../failures/exit-code.ts";
@@ -29,6 +30,8 @@ export const SWITCHES: readonly string[] = [
   "insecure-discovery",
   "insecure-skip-tls-verify",
 ];
+/** Where the cluster's backups are, and the file with their private key. These are no flags of a connection. */
+export const BACKUP_KEYS = ["backups", "identity"] as const;
 export const KEYS: readonly string[] = [
   "endpoints",
   ...PATHS,
@@ -48,7 +51,8 @@ export function applySettings(values: FlagValues, settings: Settings, path: stri
   // The file's password belongs to the file's user.
   const overridden = values.changed("user") ? LOGIN : [];
   for (const [name, text] of settings) {
-    if (values.changed(name) || overridden.includes(name)) continue;
+    if (isOfBackups(name)) values.saved.set(name, text);
+    if (isOfBackups(name) || values.changed(name) || overridden.includes(name)) continue;
     const parsed = values.assign(name, text);
     if (!parsed.ok) throw badArguments(`${path}: ${name}: ${parsed.error}`);
   }
@@ -75,8 +79,9 @@ export function settingsIn(path: string, content: Readonly<Record<string, unknow
 }
 
 function textOf(path: string, name: string, value: unknown): string {
-  if (!KEYS.includes(name)) {
-    throw badArguments(`${path}: unknown key ${goQuote(name)}; the keys are ${KEYS.join(", ")}`);
+  if (!KEYS.includes(name) && !isOfBackups(name)) {
+    const keys = [...KEYS, ...BACKUP_KEYS].join(", ");
+    throw badArguments(`${path}: unknown key ${goQuote(name)}; the keys are ${keys}`);
   }
   if (SWITCHES.includes(name)) {
     if (typeof value === "boolean") return String(value);
@@ -87,7 +92,8 @@ function textOf(path: string, name: string, value: unknown): string {
     const kind = name === "endpoints" ? "a list of addresses" : "a string";
     throw badArguments(`${path}: ${name} must be ${kind}, and not empty`);
   }
-  return PATHS.includes(name) ? resolve(dirname(path), items.join()) : items.join();
+  const isPath = PATHS.includes(name) || (isOfBackups(name) && !isBucketUrl(items.join()));
+  return isPath ? resolve(dirname(path), items.join()) : items.join();
 }
 
 /** The content of a client file with these settings. */
@@ -97,4 +103,8 @@ export function settingsObject(settings: Settings): Record<string, string | stri
     return SWITCHES.includes(name) ? text === "true" : text;
   };
   return Object.fromEntries([...settings].map(([name, text]) => [name, memberOf(name, text)]));
+}
+
+function isOfBackups(name: string): boolean {
+  return BACKUP_KEYS.some((key) => key === name);
 }

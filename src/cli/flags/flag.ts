@@ -103,6 +103,8 @@ export function defaultNote(flag: Flag): string {
 export class FlagValues {
   readonly #flags: Flags;
   readonly #set = new Map<string, FlagValue>();
+  /** The settings of a client file that are no flags. */
+  readonly saved = new Map<string, string>();
 
   constructor(flags: Flags) {
     this.#flags = flags;

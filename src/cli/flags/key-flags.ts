@@ -29,11 +29,9 @@ export const storedKeyFlags: Flags = {
 
 /** The flags that select among the keys of a prefix. */
 export const selectionFlags: Flags = {
-  match: repeatedFlag(
-    "with --prefix, only keys that match this pattern, in which * is any text; can be repeated",
-  ),
-  exclude: repeatedFlag("with --prefix, no keys that match this pattern; can be repeated"),
-  namespace: listFlag("with --prefix, only these Kubernetes namespaces and their objects", []),
+  match: repeatedFlag("only keys that match this pattern, in which * is any text; can be repeated"),
+  exclude: repeatedFlag("no keys that match this pattern; can be repeated"),
+  namespace: listFlag("only these Kubernetes namespaces and their objects", []),
 };
 
 /** The flags of every command that reads the keys of one revision. */

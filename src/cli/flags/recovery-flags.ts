@@ -2,7 +2,7 @@
 
 import type { ArchiveLocation } from "../../recovery/history/archive-choice.ts";
 import { badArguments } from "../failures/exit-code.ts";
-import { type FlagValues, textFlag } from "./flag.ts";
+import { boolFlag, type FlagValues, textFlag } from "./flag.ts";
 import { pointInTime } from "./point-in-time.ts";
 
 export const identityFlag = textFlag(
@@ -28,6 +28,25 @@ export function archiveOf(values: FlagValues): ArchiveLocation | undefined {
   if (location !== "") return { location, timeline, identity };
   if (identity === "" || values.ownText("snapshot") !== "") return undefined;
   throw badArguments(`--identity needs --from${values.flag("snapshot") ? " or --snapshot" : ""}`);
+}
+
+/** The flags of the commands that also read the backups that a context or a client file names. */
+export const savedArchiveFlags = {
+  from: textFlag("backup directory or s3:// URL with the archive; by default that of the context"),
+  timeline: timelineFlag,
+  identity: identityFlag,
+  "no-backups": boolFlag("use only the cluster's history, although the context names backups"),
+};
+
+/** Like `archiveOf`, for a command with `savedArchiveFlags`, once its session is open. */
+export function savedArchiveOf(values: FlagValues): ArchiveLocation | undefined {
+  if (values.bool("no-backups") && values.changed("from"))
+    throw badArguments("set only one of --from and --no-backups");
+  const location = values.saved.get("backups");
+  if (location === undefined || values.changed("from") || values.bool("no-backups"))
+    return archiveOf(values);
+  const identity = values.text("identity") || (values.saved.get("identity") ?? "");
+  return { location, timeline: values.text("timeline"), identity };
 }
 
 /** The value of a flag such as `--to`: a revision, a time, or `latest`. */

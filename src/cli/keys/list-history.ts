@@ -27,6 +27,7 @@ import { type ReadEarlier, VersionDifferences } from "./version-differences.ts";
 interface Listing extends PeriodQuery {
   readonly call: Call;
   readonly session: Session;
+  readonly tell: (line: string) => void;
   readonly write: (version: KeyVersion, readEarlier?: ReadEarlier) => Promise<void>;
 }
 
@@ -40,15 +41,23 @@ export async function listHistory(call: Call): Promise<number> {
   const spell = await valueSpelling(values);
   const isPrefix = values.bool("prefix");
   const differences =
-    query.wantsValues && showsDifferences(call) ? new VersionDifferences(call) : undefined;
+    query.content === "values" && showsDifferences(call) ? new VersionDifferences(call) : undefined;
   const write: Listing["write"] = async (version, readEarlier) => {
     if (!selection.has(binaryString(version.key))) return;
     const shown =
-      query.wantsValues && version.value && !differences ? spell(version.value) : undefined;
+      query.content === "values" && version.value && !differences
+        ? spell(version.value)
+        : undefined;
     (isPrefix ? writeChange : writeVersion)(records, version, shown);
     if (differences) records.tell([await differences.textOf(version, readEarlier)]);
   };
-  const listing = { ...query, call, session, write };
+  const listing = {
+    ...query,
+    call,
+    session,
+    write,
+    tell: (line: string) => records.tell([line, "\n"]),
+  };
   try {
     records.tell([await (archive ? fromArchive(listing, archive) : fromCluster(listing)), "\n"]);
     // The output shows the keys that an unused --exclude has not excluded.
@@ -73,7 +82,7 @@ function periodQuery({ positional, values }: Call): PeriodQuery {
     range: isPrefix ? prefixRange(word) : { key: encodeText(word) },
     since,
     until: periodEnd(values.text("until"), since, "since") ?? { kind: "latest" },
-    wantsValues: !isPrefix || values.bool("values") || values.changed("decode"),
+    content: !isPrefix || values.bool("values") || values.changed("decode") ? "values" : "keys",
   };
 }
 
@@ -83,11 +92,28 @@ async function fromArchive(listing: Listing, flags: ArchiveLocation): Promise<st
   const { listArchive } = await import("../../recovery/history/archive-choice.ts");
   const { ArchivedVersions } = await import("../../recovery/history/archived-versions.ts");
   const listed = await listArchive(flags);
+  const { ancestryOf } = await import("../../recovery/history/ancestry.ts");
+  const { since, until } = listing;
+  const isUpToNow = since?.kind === "time" && until.kind === "latest";
+  const ancestry = isUpToNow && listed.all.timelines.length > 1 ? ancestryOf(listed, since) : [];
+  const periods = ancestry.length > 1 ? ancestry : [{ listed, since, until, beginning: undefined }];
   return archiveReader(listing.call)(async (archive) => {
-    const versions = new ArchivedVersions(archive, listed, listing, listing.call.reporter);
-    for await (const version of versions) await listing.write(version);
+    let first = 0;
+    for (const [at, { beginning, ...period }] of periods.entries()) {
+      if (beginning !== undefined) listing.tell(`-- ${beginning.text}`);
+      // The first timeline reports it if it begins after --since.
+      const query = {
+        range: listing.range,
+        content: listing.content,
+        since: at === 0 ? (period.since ?? since) : undefined,
+        until: period.until,
+      };
+      const versions = new ArchivedVersions(archive, period.listed, query, listing.call.reporter);
+      for await (const version of versions) await listing.write(version);
+      first ||= versions.firstRevision;
+    }
     const end = archive.obstacle?.kind === "end" ? ", where it ends" : "";
-    return `read the archive from revision ${versions.firstRevision} to ${pointText(archive)}${end}`;
+    return `read the archive from revision ${first} to ${pointText(archive)}${end}`;
   });
 }
 

@@ -4,10 +4,10 @@
 
 import { bytesOf } from "../../base/binary-string.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
+import { ROUTINE_KEYS } from "../../kubernetes/object-key.ts";
 import { patternOf } from "../../recovery/undo/key-pattern.ts";
 import type { PrefixHistory } from "../../recovery/undo/prefix-history.ts";
 import type { Step } from "../../recovery/undo/undo-plan.ts";
-import { LEASE_DENIED } from "../../recovery/undo/write-plan.ts";
 import { counted } from "../counted.ts";
 import { unusedText } from "../flags/selection-flags.ts";
 import { relatedCommand, type UndoQuery, undoCommand } from "./undo-query.ts";
@@ -37,19 +37,16 @@ export function lacksOf(
   history: PrefixHistory,
   steps: readonly Step[],
 ): string[] {
-  const isDenied = steps.some(({ reason }) => reason === LEASE_DENIED);
   return [
-    ...(isDenied
-      ? ["some keys with leases were skipped: permission denied; repeat this as root"]
-      : []),
     // With --until, the user has said which deletes were intended.
     ...(query.until === undefined ? laterDeletes(query, history, steps) : []),
     ...steps.filter(keepsMistake).map((step) => keptMistake(query, history, step)),
   ];
 }
 
-export function keepsMistake({ action, mistakeRevision }: Step): boolean {
-  return action === "keep" && mistakeRevision > 0;
+/** Leases and events of Kubernetes are written all the time, and need no undo. */
+export function keepsMistake({ name, action, mistakeRevision }: Step): boolean {
+  return action === "keep" && mistakeRevision > 0 && !ROUTINE_KEYS.test(name);
 }
 
 /** A time rarely falls right before the mistake: in a busy prefix, an ordinary write comes first. */
@@ -61,7 +58,7 @@ function otherWrites(query: UndoQuery, { changes, targetRevision }: PrefixHistor
   const [[revision, keys] = [0, 0], second] = [...counts].sort((a, b) => b[1] - a[1]);
   if (second === undefined) return [];
   const largest =
-    keys > second[1]
+    keys > second[1] && revision !== changes.untilRevision
       ? ` The largest is revision ${revision}, with ${counted(keys, "key")}; to revert only that, use --to ${revision - 1}.`
       : "";
   const words = `history --prefix --since ${targetRevision}`;
@@ -78,8 +75,18 @@ function laterDeletes(
   { targetRevision, changes }: PrefixHistory,
   steps: readonly Step[],
 ): string[] {
-  const count = steps.filter(({ staysDeleted }) => staysDeleted).length;
-  if (count === 0) return [];
+  const count = steps.filter(
+    ({ name, staysDeleted }) => staysDeleted && !ROUTINE_KEYS.test(name),
+  ).length;
+  // A mistake that has deleted nothing so far is no such series.
+  const putKeys = steps.filter(
+    ({ mistakeRevision, now }) => mistakeRevision > 0 && !now?.isTerminating,
+  );
+  const mistakenKeys = [...changes.keys.values()].filter(
+    ({ first, revision, isSelected }) =>
+      isSelected && (first?.revision ?? revision) <= changes.untilRevision,
+  );
+  if (count === 0 || (putKeys.length > 0 && putKeys.length === mistakenKeys.length)) return [];
   return [
     `this undo does not bring back ${counted(count, "key")} that later revisions have deleted. If those deletes were ` +
       `intended, add --until ${changes.untilRevision}. To bring back every deleted key, run: ` +

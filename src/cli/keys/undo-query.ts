@@ -4,13 +4,12 @@ import { withoutCredentials } from "../../base/bucket-url.ts";
 import { variableOf } from "../../base/flag-input.ts";
 import { prefixRange } from "../../base/key-range.ts";
 import { shellWord } from "../../base/shell-word.ts";
-import type { ArchiveLocation } from "../../recovery/history/archive-choice.ts";
 import type { UndoRequest } from "../../recovery/undo/undo-request.ts";
 import type { Call } from "../command.ts";
 import type { Session } from "../connect.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import { CLIENT_CONFIG } from "../flags/client-config.ts";
-import { archiveOf, periodEnd, recoveryTarget } from "../flags/recovery-flags.ts";
+import { periodEnd, recoveryTarget } from "../flags/recovery-flags.ts";
 import { selectionOf } from "../flags/selection-flags.ts";
 
 /** The flags that select the archive. */
@@ -22,8 +21,6 @@ const SECURITY_FLAGS = ["insecure-transport", "insecure-discovery", "insecure-sk
 /** The command line of `undo --prefix`. */
 export interface WantedUndo extends UndoRequest {
   readonly prefix: string;
-  /** Undefined to use only the cluster's history. */
-  readonly archive: ArchiveLocation | undefined;
 }
 
 export interface UndoQuery extends WantedUndo {
@@ -45,7 +42,6 @@ export function wantedUndo({ values }: Call, prefix: string): WantedUndo {
     until,
     isDeletedOnly,
     selection: selectionOf(values, prefix),
-    archive: archiveOf(values),
     dropsExpiredLeases: values.bool("drop-expired-leases"),
     includesLocks: values.bool("include-locks"),
   };
@@ -70,7 +66,17 @@ export function undoCommand(query: UndoQuery, other: OtherUndo): string {
 
 /** A command of `etcdx ctl` with the cluster, the archive and the prefix of this undo. `words` is ready for a shell. */
 export function relatedCommand(query: UndoQuery, words: string, more: readonly string[]): string {
-  const { call, prefix } = query;
+  return commandFor(query, `ctl ${words}`, more, query.prefix);
+}
+
+/** A command of `etcdx` with the cluster and the archive of this one. */
+export function commandFor(
+  query: Pick<UndoQuery, "call" | "session">,
+  words: string,
+  more: readonly string[],
+  prefix?: string,
+): string {
+  const { call } = query;
   const { values, environment } = call;
   // A flag that repeats a variable is an error.
   const isFlag = (name: string): boolean =>
@@ -92,10 +98,11 @@ export function relatedCommand(query: UndoQuery, words: string, more: readonly s
     ...[...ARCHIVE_FLAGS, ...CLUSTER_FLAGS]
       .filter(given)
       .map((name) => `--${name}=${values.text(name)}`),
+    ...(values.bool("no-backups") && words.includes("undo") ? ["--no-backups"] : []),
     ...SECURITY_FLAGS.filter(given).map((name) => `--${name}=${values.bool(name)}`),
     ...(given("user") ? [`--user=${user}`] : []),
     ...(given("endpoints") ? [`--endpoints=${query.session.options.endpoints.join()}`] : []),
   ].map((flag) => withoutCredentials(flag));
-  const rest = [...more, ...flags, ...(prefix.startsWith("-") ? ["--"] : []), prefix];
-  return `etcdx ctl ${words} ${rest.map(shellWord).join(" ")}`;
+  const last = prefix === undefined ? [] : [...(prefix.startsWith("-") ? ["--"] : []), prefix];
+  return ["etcdx", words, ...[...more, ...flags, ...last].map(shellWord)].join(" ");
 }

@@ -12,6 +12,7 @@ import { authDisable } from "./auth/disable.ts";
 import { authEnable } from "./auth/enable.ts";
 import { auth } from "./auth/index.ts";
 import { authStatus } from "./auth/status.ts";
+import { changes } from "./changes.ts";
 import { checkDatascale } from "./check/datascale.ts";
 import { check } from "./check/index.ts";
 import { checkPerf } from "./check/perf.ts";
@@ -100,6 +101,7 @@ const commands: readonly Command[] = [
   load,
   diff,
   history,
+  changes,
   undo,
   compaction,
   alarm,

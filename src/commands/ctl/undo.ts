@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { rpcErrors } from "../../api/rpc-errors.ts";
 import { encodeText } from "../../base/byte-text.ts";
 import { leaseHex } from "../../base/lease-hex.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
@@ -10,33 +11,41 @@ import { forceFlag } from "../../cli/failures/command-reporter.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { restoreFlags, selectionFlags } from "../../cli/flags/key-flags.ts";
-import { identityFlag, timelineFlag } from "../../cli/flags/recovery-flags.ts";
+import { savedArchiveFlags, savedArchiveOf } from "../../cli/flags/recovery-flags.ts";
 import { viewFlags } from "../../cli/flags/view-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { historyOf } from "../../cli/keys/open-history.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { differenceText, showsDifferences } from "../../cli/values/difference-text.ts";
+import { isRpcError } from "../../client/index.ts";
 import {
   hasExpired,
   isLockKey,
   lastVersionBefore,
+  NotInHistory,
   restoreKey,
 } from "../../recovery/undo/restore-key.ts";
 
-const PREFIX_FLAGS = [
-  ...["to", "until", "deleted", "from", "timeline", "identity", "yes"],
-  ...Object.keys(selectionFlags),
-];
+/** The flags that only some forms take. */
+const FORM_FLAGS = {
+  "--prefix": ["to", "until", "deleted"],
+  "--prefix or --change": ["yes", ...Object.keys(selectionFlags)],
+};
 
 export const undo = command({
   words: ["undo"],
   group: CtlGroup.keyValue,
   isOwn: true,
-  summary: "Reverts the last change of a key, or a mistake under a prefix",
+  isTopic: true,
+  summary: "Reverts a change, the last write of a key, or a mistake under a prefix",
   description:
-    "Reverts the last change of a key: restores its previous value and lease, also after a deletion,\n" +
+    "With --change, it reverts one change that `etcdx changes` lists. It shows its plan, asks, writes, and\n" +
+    "reads the result back. Kubernetes' controllers can keep running. Later edits stay: of an object that\n" +
+    "was written again, only the fields of the change are reverted. A conflict leaves that object alone,\n" +
+    "and gives exit code 7.\n\n" +
+    "With a key, it reverts its last change: restores its previous value and lease, also after a deletion,\n" +
     "or deletes the key if the change created it. The revert is an ordinary write, so a second undo\n" +
-    "reverts it. Compaction removes old values; `history` shows those that remain.\n\n" +
+    "reverts it. After a compaction, it needs --from, or a context with backups.\n\n" +
     "With --prefix, it reverts the first change under the prefix after --to, or all changes up to\n" +
     "--until. It shows what it would write, and asks. Keys that were changed later are kept. Locks, and\n" +
     "keys whose lease has expired, are skipped. An interrupted run can be repeated.\n\n" +
@@ -45,6 +54,8 @@ export const undo = command({
     "restore or a loss of data; any other undo fails if the cluster does not continue the archive.\n\n" +
     "--match, --exclude and --namespace select among the keys. `history --prefix` finds the revisions.",
   examples: [
+    "undo --change 5120-5127",
+    "undo --change 5120-5127 --namespace shop --dry-run",
     "undo /app/config",
     "undo /app/config --rev 4711 --dry-run",
     "undo --prefix /app/ --to 4711 --from /backups",
@@ -53,9 +64,11 @@ export const undo = command({
     "undo --prefix /app/ --to 20m --until 15m --exclude '/app/jobs/*'",
     "undo --prefix /registry/ --to 4711 --deleted --namespace shop --from /backups",
   ],
-  synopsis: "undo [options] <key>",
-  args: { key: { name: "key", required: true, description: "key, or prefix with --prefix" } },
+  synopsis: "undo [options] [key]",
+  args: { key: { name: "key", description: "key, or prefix with --prefix" } },
   flags: {
+    change: textFlag("revert the change with this ID, which `etcdx changes` lists"),
+    revisions: textFlag("revert exactly the writes of these revisions, such as 5120-5125,5127"),
     rev: int64Flag("restore the value of this revision instead of the previous one"),
     ...restoreFlags,
     ...viewFlags,
@@ -68,13 +81,9 @@ export const undo = command({
       "with --prefix, bring back all keys deleted since --to, and change no others",
     ),
     ...selectionFlags,
-    from: textFlag(
-      "with --prefix, a backup directory or s3:// URL with an archive, for compacted history",
-    ),
-    timeline: timelineFlag,
-    identity: identityFlag,
+    ...savedArchiveFlags,
     force: forceFlag,
-    yes: boolFlag("with --prefix, write without asking"),
+    yes: boolFlag("with --change or --prefix, write without asking"),
   },
   run,
 });
@@ -82,27 +91,56 @@ export const undo = command({
 async function run(call: Call): Promise<number> {
   const { positional, values } = call;
   const [word] = positional;
+  if (values.changed("change") || values.changed("revisions")) {
+    const form = values.changed("change") ? "change" : "revisions";
+    const other = [...FORM_FLAGS["--prefix"], "rev", "revisions"].find(
+      (name) => name !== form && values.changed(name),
+    );
+    if (other !== undefined) throw badArguments(`--${other} cannot be combined with --${form}`);
+    if (positional.length !== Number(values.bool("prefix")))
+      throw badArguments(`--${form} takes an argument only with --prefix, which then needs one`);
+    return (await import("../../cli/keys/undo-change.ts")).undoChange(call, word ?? "");
+  }
   if (word === undefined || positional.length > 1) {
-    throw badArguments("undo command needs one key as its argument");
+    throw badArguments(
+      "undo command needs one key as its argument, or --change with an ID that etcdx changes lists",
+    );
   }
   if (values.bool("prefix")) {
     const { undoPrefix } = await import("../../cli/keys/undo-prefix.ts");
     return undoPrefix(call, word);
   }
-  const stray = PREFIX_FLAGS.find((name) => values.changed(name));
-  if (stray !== undefined) throw badArguments(`--${stray} needs --prefix`);
+  for (const [form, names] of Object.entries(FORM_FLAGS)) {
+    const stray = names.find((name) => values.changed(name));
+    if (stray !== undefined) throw badArguments(`--${stray} needs ${form}`);
+  }
+  return undoKey(call, word);
+}
+
+async function undoKey(call: Call, word: string): Promise<number> {
+  const { values } = call;
   const revision = values.counter("rev");
   if (revision < 0)
     throw badArguments(`--rev ${revision} is negative; \`history\` lists revisions`);
   const key = encodeText(word);
   const isDryRun = values.bool("dry-run");
   const session = await openSession(call);
+  const archive = savedArchiveOf(values);
   const records = await Records.open(call, session.format);
   const options = () => ({ deadlineMs: commandDeadline(values) });
   const restored = await withClient(session.options, async (client) => {
     const history = historyOf(call, session, client);
     const now = await history.read(key);
-    let before = await lastVersionBefore(history, now, key, revision);
+    let before = await lastVersionBefore(history, now, key, revision).catch(
+      async (error: unknown) => {
+        if (!(error instanceof NotInHistory || isRpcError(error, rpcErrors.compacted))) throw error;
+        const text = error instanceof NotInHistory ? error.message : rpcErrors.compacted.message;
+        if (archive === undefined)
+          throw new CommandFailure(ExitCode.error, `${text}; --from reads an archive`);
+        const { archivedVersion } = await import("../../cli/keys/archived-version.ts");
+        return archivedVersion(call, session, key, now.kv, revision);
+      },
+    );
     if (before === undefined && revision !== 0) {
       throw notChanged(
         `the key did not exist at revision ${revision}; \`history\` lists its revisions, and ` +

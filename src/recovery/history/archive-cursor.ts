@@ -23,8 +23,13 @@ export interface Span {
 
 export interface StepQuery extends Span {
   readonly until: Target;
-  /** `previous`: no values, except in `KeyEvent.previous` of each key's first change. */
-  readonly content: "keys" | "values" | "previous";
+  /**
+   * `previous`: no values, except in `KeyEvent.previous` of each key's first change. `both`: the value and the
+   * previous pair of each change.
+   */
+  readonly content: "keys" | "values" | "previous" | "both";
+  /** The keys whose values are not wanted, as binary strings. */
+  readonly skipped?: RegExp | undefined;
 }
 
 /** A position in an archive: the keys there, and the changes that follow. */
@@ -78,13 +83,16 @@ export class ArchiveCursor {
   }
 
   /** Moves on by at most one segment, and returns its changes in the span. */
-  async step({ key: from, end, until, content }: StepQuery) {
+  async step({ key: from, end, until, content: wanted, skipped }: StepQuery) {
     const { replay } = this.#open;
     const events: KeyEvent[] = [];
     const take: TakeEvent = ({ key, kind, kv: bytes, main }, { unixMs, earliestMs }) => {
       if (compareBytes(key, from) < 0 || (end && compareBytes(key, end) >= 0)) return;
-      const kv = content === "values" ? pairOf(bytes) : withoutValue(bytes);
-      const previous = content === "previous" ? this.#firstPrevious(key, main) : undefined;
+      const content = skipped?.test(binaryString(key)) ? "keys" : wanted;
+      const kv = content === "values" || content === "both" ? pairOf(bytes) : withoutValue(bytes);
+      const isWanted = content === "both" || (content === "previous" && this.#isFirst(key));
+      const earlier = isWanted ? replay.store.getAt(key, main - 1) : undefined;
+      const previous = earlier && pairOf(earlier);
       const isLate = earliestMs !== undefined;
       events.push({ kv, previous, isDeleted: kind === "delete", timeMs: unixMs, isLate });
     };
@@ -99,12 +107,9 @@ export class ArchiveCursor {
     return latestRevisionAt(this.#disk, { ...source, target }, replay.reached);
   }
 
-  #firstPrevious(key: Uint8Array, revision: number): KeyValue | undefined {
-    const name = binaryString(key);
-    if (this.#seen.has(name)) return undefined;
-    this.#seen.add(name);
-    const bytes = this.#open.replay.store.getAt(key, revision - 1);
-    return bytes && pairOf(bytes);
+  #isFirst(key: Uint8Array): boolean {
+    const { size } = this.#seen;
+    return this.#seen.add(binaryString(key)).size > size;
   }
 
   get #open() {

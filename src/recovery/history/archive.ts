@@ -98,12 +98,12 @@ export class Archive implements KeySource {
   }
 
   /** Moves on to a target, or to an `obstacle`. */
-  async *changes(range: KeyRange, until: Target, content: StepQuery["content"]) {
-    const query = { ...spanOf(range), until, content };
+  async *changes(range: KeyRange, until: Target, content: StepQuery["content"], skipped?: RegExp) {
+    const query = { ...spanOf(range), until, content, skipped };
     for (;;) {
       const { outcome, events, reached } = await this.#cursor("step", query);
       ({ revision: this.revision, unixMs: this.unixMs } = reached);
-      if (outcome !== "more" || (events.length > 0 && content !== "previous"))
+      if (outcome !== "more" || (events.length > 0 && content !== "previous" && content !== "both"))
         this.#clearProgress();
       if (events.length > 0) yield events satisfies KeyEvent[];
       if (outcome === "more") continue;

@@ -5,6 +5,7 @@ import type { KeyRange } from "../../base/key-range.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import type { ChainBase } from "../read/catalog.ts";
 import type { ArchiveSource } from "../read/choose-timeline.ts";
+import type { KeyEvent } from "../read/key-event.ts";
 import { pointText, type Target, targetText } from "../read/target.ts";
 import type { Archive } from "./archive.ts";
 import { covers, isAfter, type ListedArchive, otherTimelines, sourceOf } from "./archive-choice.ts";
@@ -18,7 +19,9 @@ export interface PeriodQuery {
   /** Undefined for the start of the history. */
   readonly since: Target | undefined;
   readonly until: Target;
-  readonly wantsValues: boolean;
+  readonly content: "keys" | "values" | "both";
+  /** The keys whose values are not wanted. */
+  readonly skipped?: RegExp;
 }
 
 /** Lists the changes in an archive. After a gap, it continues with the next backup. */
@@ -45,38 +48,50 @@ export class ArchivedVersions {
 
   /** For a single key, its state at the start comes first. */
   async *[Symbol.asyncIterator](): AsyncGenerator<KeyVersion> {
-    const { range, wantsValues } = this.#query;
-    const archive = this.#archive;
-    const { catalog } = this.#source;
     let last: KeyVersion | undefined;
-    for (let start: Target | undefined = this.#start(); start !== undefined; start = this.#next()) {
-      // An earlier backup would lead to the same obstacle again.
-      const bases = catalog.bases.filter(({ revision }) => revision > archive.revision);
-      const source = { ...this.#source, catalog: { ...catalog, bases }, target: start };
-      for (const text of (await archive.open(source)).notices) this.#reporter.notice(text);
-      this.firstRevision ||= archive.revision;
-      if (range.rangeEnd === undefined) {
+    for await (const _ of this.#chains()) {
+      if (this.#query.range.rangeEnd === undefined) {
         const state = await this.#changedState(last);
         if (state !== undefined) yield state;
         last = state ?? last;
       }
-      for await (const events of this.#changes(wantsValues ? "values" : "keys")) {
+      for await (const events of this.#changes()) {
         const versions = events.map((event) => versionOf(event));
         yield* versions;
         last = versions.at(-1);
       }
+    }
+  }
+
+  /** In batches of whole revisions. */
+  async *events(): AsyncGenerator<readonly KeyEvent[]> {
+    for await (const _ of this.#chains()) yield* this.#changes();
+  }
+
+  /** Opens the archive at the start of the period, and again after each obstacle. */
+  async *#chains(): AsyncGenerator<void> {
+    const [archive, { catalog }] = [this.#archive, this.#source];
+    let reached = 0;
+    for (let start: Target | undefined = this.#start(); start !== undefined; start = this.#next()) {
+      // An earlier backup would lead to the same obstacle again.
+      const bases = catalog.bases.filter(({ revision }) => revision > reached);
+      const source = { ...this.#source, catalog: { ...catalog, bases }, target: start };
+      for (const text of (await archive.open(source)).notices) this.#reporter.notice(text);
+      this.firstRevision ||= archive.revision;
+      yield;
       if (archive.obstacle === undefined) return;
+      reached = archive.revision;
     }
   }
 
   /** If the recording member was absent at `until`, this includes each change that may precede that time. */
-  async *#changes(content: "keys" | "values") {
-    const [archive, { range, until }] = [this.#archive, this.#query];
-    yield* archive.changes(range, until, content);
+  async *#changes() {
+    const [archive, { range, until, content, skipped }] = [this.#archive, this.#query];
+    yield* archive.changes(range, until, content, skipped);
     if (archive.obstacle !== undefined) return;
     const revision = await archive.latestRevisionAt(until);
     if (revision > archive.revision)
-      yield* archive.changes(range, { kind: "revision", revision }, content);
+      yield* archive.changes(range, { kind: "revision", revision }, content, skipped);
   }
 
   #start(): Target {

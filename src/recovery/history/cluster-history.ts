@@ -53,7 +53,8 @@ export class ClusterHistory {
   async read(key: Uint8Array, revision = 0) {
     const options = { ...this.#options, repeatable: true };
     const response = await this.#reading.client.call(KVService.range, { key, revision }, options);
-    return { kv: response.kvs[0], current: response.header?.revision ?? 0 };
+    const { revision: current = 0, clusterId = 0n } = response.header ?? {};
+    return { kv: response.kvs[0], current, clusterId };
   }
 
   /** Whether a watch for the changes after a revision would be harmless. */

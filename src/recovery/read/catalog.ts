@@ -2,7 +2,7 @@
 //
 // What a backup directory or a bucket can restore. Needs no key, and reads no segment.
 
-import { basename, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { isBucketUrl } from "../../base/bucket-url.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { errorText } from "../../base/error-text.ts";
@@ -25,6 +25,7 @@ import { decodeOrigin, isOriginRecord, type RecordedOrigin } from "../../member/
 import { systemClock } from "../../platform/system-clock.ts";
 import {
   archiveDirectory,
+  backupsAmong,
   databasePosition,
   listArchive,
   objectRecordIn,
@@ -76,9 +77,10 @@ export interface Catalog {
 /** Segments may also be next to the backups, as after `--backup-command`. */
 export async function readCatalog(
   disk: Disk,
-  location: string,
+  given: string,
   nowMs = systemClock.unixMs(),
 ): Promise<Catalog> {
+  const location = isBucketUrl(given) ? given : backupDirectoryOf(disk, given);
   const listing = isBucketUrl(location)
     ? await (await import("./bucket-listing.ts")).bucketListing(location)
     : directoryListing(disk, location);
@@ -130,6 +132,13 @@ export async function readCatalog(
     warnings,
     nowMs,
   };
+}
+
+/** The data directory of `etcdx backup` or of an observer stands for its backups. */
+function backupDirectoryOf(disk: Disk, directory: string): string {
+  const inner = join(directory, "backups");
+  const hasInner = [directory, inner].every((path) => disk.stat(resolve(path))?.isDirectory);
+  return hasInner && backupsAmong(disk.list(resolve(directory))).length === 0 ? inner : directory;
 }
 
 /** A record is never rewritten, so a lifecycle rule for cold storage reaches it before any backup. */

@@ -108,7 +108,7 @@ async function joinedHistory(undo: Undo, listed: ListedArchive, mayRepeat: boole
   const { target, oldest } = undo;
   const catalog = catalogOf(undo, listed);
   const source = { catalog, target, identities: listed.identities };
-  if (listed.timeline === "") undo.doubts.push(...otherMeanings(source));
+  if (listed.timeline === "") undo.doubts.push(...otherMeanings(source, "--deleted "));
   const end = endOfArchive(catalog);
   const extent = end ? `ends at ${pointText(end)}` : "has no backup yet";
   const advice = catalog.segments.some((each) => each.timeline === catalog.timeline)
@@ -142,9 +142,13 @@ async function open({ target, oldest, reporter }: Undo, archive: Archive, source
 }
 
 /** A restore without a bump uses revisions again, so a revision can also mean the lost state. */
-function otherMeanings({ catalog: { timelines, timeline }, target }: ArchiveSource): string[] {
-  const { origin } = timelines.find((each) => each.timeline === timeline) ?? {};
+export function otherMeanings(
+  { catalog: { timelines, timeline }, target }: ArchiveSource,
+  flags: string,
+): string[] {
+  const { origin, lowestRevision = 0 } = timelines.find((each) => each.timeline === timeline) ?? {};
   if (target.kind !== "revision" || target.revision <= (origin?.revision ?? 0)) return [];
+  if (flags === "" && target.revision < lowestRevision) return [];
   return timelines
     .filter((each) => each.timeline !== timeline)
     .filter(
@@ -153,7 +157,7 @@ function otherMeanings({ catalog: { timelines, timeline }, target }: ArchiveSour
     .map(
       (each) =>
         `revision ${target.revision} is also in timeline ${each.timeline}, which this cluster does not continue; ` +
-        `for the keys of that timeline, use --deleted --timeline ${each.timeline}, and for this cluster's revision, --timeline ${timeline}`,
+        `for the keys of that timeline, use ${flags}--timeline ${each.timeline}, and for this cluster's revision, --timeline ${timeline}`,
     );
 }
 

@@ -4,9 +4,10 @@
 
 import { LeaseService } from "../../api/gen/etcdserverpb.ts";
 import { binaryString } from "../../base/binary-string.ts";
-import { equalBytes } from "../../base/bytes.ts";
+import { copyBytes, equalBytes } from "../../base/bytes.ts";
 import { behind } from "../../base/key-range.ts";
 import { RpcError, withinRateLimits } from "../../client/index.ts";
+import { StoredObject } from "../../kubernetes/stored-object.ts";
 import { clusterSource } from "../history/cluster-source.ts";
 import { eachPair } from "../history/key-source.ts";
 import { type PrefixHistory, prefixHistory } from "./prefix-history.ts";
@@ -50,13 +51,24 @@ async function presentKeys(
       if (change === undefined && modRevision <= targetRevision) continue;
       const hasEarlierValue =
         change?.before !== undefined && equalBytes(value, change.before.value);
-      present.set(name, { createRevision, modRevision, lease, hasEarlierValue, isSelected });
+      const object = isSelected && change ? StoredObject.of(name, copyBytes(value)) : undefined;
+      present.set(name, {
+        createRevision,
+        modRevision,
+        lease,
+        hasEarlierValue,
+        isSelected,
+        object,
+      });
     }
   });
   return present;
 }
 
-async function expiredAmong(cluster: Cluster, leases: readonly bigint[]): Promise<Set<bigint>> {
+export async function expiredAmong(
+  cluster: Cluster,
+  leases: readonly bigint[],
+): Promise<Set<bigint>> {
   const alive = leases.length > SINGLE_LEASES_MAX ? await allLeases(cluster) : undefined;
   if (alive !== undefined) return new Set(leases.filter((lease) => !alive.has(lease)));
   const expired = new Set<bigint>();

@@ -17,6 +17,9 @@ type Caller = Pick<Client, "call">;
 /** A slash, a sign and 16 digits. */
 const LOCK_SUFFIX_BYTES = 18;
 
+/** The cluster has no change of a key. */
+export class NotInHistory extends OperatingError {}
+
 /** What a key had before its last change, or at a revision; undefined if it did not exist. */
 export async function lastVersionBefore(
   history: ClusterHistory,
@@ -38,7 +41,7 @@ async function deletedAt(history: ClusterHistory, key: Uint8Array, current: numb
     if (last > 0) return last;
   }
   const text = `the key does not exist, and did not since revision ${oldest}, the oldest available`;
-  throw new OperatingError(text);
+  throw new NotInHistory(text);
 }
 
 /** Whether a key cannot be attached to this lease any more; false for no lease. */
@@ -77,6 +80,7 @@ export async function restoreKey(
   now: Pick<KeyValue, "modRevision"> | undefined,
   earlier: Pick<KeyValue, "value" | "lease"> | undefined,
   options: CallOptions,
+  onWritten?: (revision: number) => void,
 ): Promise<"done" | "changed" | "leaseExpired"> {
   const compare = [{ key, target: Target.MOD, modRevision: now?.modRevision ?? 0 }];
   const success = [
@@ -85,7 +89,8 @@ export async function restoreKey(
       : { requestPut: { key, value: earlier.value, lease: earlier.lease } },
   ];
   try {
-    const { succeeded } = await caller.call(KVService.txn, { compare, success }, options);
+    const { succeeded, header } = await caller.call(KVService.txn, { compare, success }, options);
+    if (succeeded) onWritten?.(header?.revision ?? 0);
     return succeeded ? "done" : "changed";
   } catch (error) {
     if (isLeaseNotFound(error)) return "leaseExpired";

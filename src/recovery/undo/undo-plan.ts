@@ -4,6 +4,7 @@
 
 import { bytesOf } from "../../base/binary-string.ts";
 import { leaseHex } from "../../base/lease-hex.ts";
+import { StoredObject } from "../../kubernetes/stored-object.ts";
 import type { KeyChange } from "./key-changes.ts";
 import { isLockKey } from "./restore-key.ts";
 import type { UndoRequest } from "./undo-request.ts";
@@ -22,6 +23,8 @@ export interface PresentKey {
   /** Whether its value is the one that the undo would write. */
   readonly hasEarlierValue: boolean;
   readonly isSelected: boolean;
+  /** Set if it is an object of Kubernetes. */
+  readonly object?: StoredObject | undefined;
 }
 
 /** Keys are binary strings. */
@@ -40,10 +43,11 @@ export interface UndoFacts {
 }
 
 type Rules = Omit<UndoRequest, "range" | "target" | "until">;
-type Action = "restore" | "delete" | "keep" | "skip" | "exclude";
+type Action = "restore" | "delete" | "keep" | "skip" | "exclude" | "conflict";
 
 export interface Step {
   readonly name: string;
+  /** What is written. For a delete, that is an object with the marks of its termination, or nothing. */
   readonly before: KeyChange["before"];
   /** The guard of the write; 0 for a key that does not exist. */
   readonly modRevision: number;
@@ -53,6 +57,18 @@ export interface Step {
   readonly mistakeRevision: number;
   readonly action: Action;
   readonly reason: string | undefined;
+  /** The present object, if the key has one. */
+  readonly now?: StoredObject | undefined;
+  /** Whether a controller maintains the object, and may replace it. */
+  readonly isDerived?: boolean;
+  /** Whether the key is deleted before it is written, so that its watchers see two objects. */
+  readonly isReplaced?: boolean;
+  /** The steps of one round are written concurrently, and before those of the next. */
+  readonly round?: number;
+  /** What remains to be done, or cannot come back. */
+  readonly lack?: string;
+  /** Those of its writes, once they are done. */
+  readonly revisions?: readonly number[];
 }
 
 /** What to do with each key that differs from the target, in key order. */
@@ -84,7 +100,13 @@ function stepOf(
   const before = change.before && dropsLease ? { ...change.before, lease: 0n } : change.before;
   const lacksLease = isExpired && !dropsLease;
   const decideFor = isDeletedOnly ? decideDeleted : decide;
-  const decision = decideFor({ ...change, before }, now, facts, lacksLease);
+  // Outside of --deleted, a termination after the mistake may be intended.
+  const isRevived =
+    isEnding(name, change, now) &&
+    (isDeletedOnly || (now?.modRevision ?? 0) <= facts.changes.untilRevision);
+  const decision = isRevived
+    ? TERMINATING
+    : decideFor({ ...change, before }, now, facts, lacksLease);
   if (decision === undefined) return undefined;
   // Creating such a key blocks the lock, and deleting one gives it a second holder.
   const lockLease = now === undefined ? lease : before === undefined ? now.lease : 0n;
@@ -96,8 +118,24 @@ function stepOf(
   const hasLasted = now !== undefined && now.createRevision <= facts.changes.untilRevision;
   const mistakeRevision = isMistake && hasLasted ? firstRevision : 0;
   const modRevision = now?.modRevision ?? 0;
-  const step = { name, before, modRevision, staysDeleted, mistakeRevision, ...decision };
+  const step = {
+    name,
+    before,
+    modRevision,
+    staysDeleted,
+    mistakeRevision,
+    now: now?.object,
+    ...decision,
+  };
   return isWrite(step) && isLock ? { ...step, action: "skip", reason: LOCK } : step;
+}
+
+const TERMINATING = { action: "restore", reason: "it is terminating" } as const;
+
+/** An object that is still terminating counts as deleted. */
+function isEnding(name: string, { before }: KeyChange, now: PresentKey | undefined): boolean {
+  const earlier = now?.object?.isTerminating ? StoredObject.of(name, before?.value) : undefined;
+  return earlier?.isTerminating === false && earlier.metadata.uid === now?.object?.metadata.uid;
 }
 
 /** The step of a key that only the selection keeps from being written. */

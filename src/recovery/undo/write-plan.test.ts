@@ -31,10 +31,14 @@ async function written(steps: readonly Step[], respond: (name: string) => boolea
   return { names, results };
 }
 
-test("only the plan's writes are sent, and an address after its Service", async () => {
+test("only the plan's writes are sent, in their rounds, and a replaced key twice", async () => {
   const [address, service] = ["/registry/ipaddresses/10.0.0.1", "/registry/services/specs/a/b"];
-  const steps = [restoring(address), restoring("/kept", "keep"), restoring(service)];
-  expect(await written(steps, () => true)).toEqual({ names: [service, address], results: steps });
+  const steps = [
+    { ...restoring(address), round: 1 },
+    restoring("/kept", "keep"),
+    { ...restoring(service), isReplaced: true },
+  ];
+  expect((await written(steps, () => true)).names).toEqual([service, service, address]);
 });
 
 test("a key that cannot be written does not stop the others", async () => {

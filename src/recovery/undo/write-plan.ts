@@ -5,18 +5,19 @@
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { bytesOf } from "../../base/binary-string.ts";
 import { type CallOptions, type Client, isRpcError } from "../../client/index.ts";
-import { needsItsService } from "../../kubernetes/object-key.ts";
 import { restoreKey } from "./restore-key.ts";
 import { isWrite, LEASE_EXPIRED, type Step } from "./undo-plan.ts";
 
 export const LEASE_DENIED = "permission denied for it, or for another key of its lease";
 
+export const CHANGED = "changed just now";
+
 /** Writes in flight. */
 const WRITERS = 16;
 
 /**
- * Returns the steps as they have turned out, in the same order. One that could not be written is a
- * new object with another action.
+ * Returns the steps as they have turned out, in the same order. One that could not be written has
+ * another action.
  */
 export async function writePlan(
   client: Pick<Client, "call">,
@@ -24,10 +25,10 @@ export async function writePlan(
   options: () => CallOptions,
 ): Promise<Step[]> {
   const results = [...steps];
-  for (const isLast of [false, true]) {
-    const queue = [...steps.entries()]
-      .filter(([, step]) => isWrite(step) && needsItsService(step.name) === isLast)
-      .values();
+  const writes = [...steps.entries()].filter(([, step]) => isWrite(step));
+  const rounds = Map.groupBy(writes, ([, { round = 0 }]) => round);
+  for (const [, round] of [...rounds].sort(([a], [b]) => a - b)) {
+    const queue = round.values();
     let hasFailed = false;
     const writer = async (): Promise<void> => {
       for (const [at, step] of queue) {
@@ -49,9 +50,15 @@ async function writeStep(
   options: CallOptions,
 ): Promise<Step> {
   try {
-    const outcome = await restoreKey(client, bytesOf(step.name), step, step.before, options);
-    if (outcome === "changed") return { ...step, action: "keep", reason: "changed just now" };
-    return outcome === "done" ? step : { ...step, action: "skip", reason: LEASE_EXPIRED };
+    const [key, revisions] = [bytesOf(step.name), [] as number[]];
+    const write = (now: Step | undefined, value: Step["before"]) =>
+      restoreKey(client, key, now, value, options, (revision) => revisions.push(revision));
+    let outcome = await write(step, step.isReplaced ? undefined : step.before);
+    if (step.isReplaced && outcome === "done") outcome = await write(undefined, step.before);
+    if (outcome === "changed") return { ...step, revisions, action: "keep", reason: CHANGED };
+    return outcome === "done"
+      ? { ...step, revisions }
+      : { ...step, action: "skip", reason: LEASE_EXPIRED };
   } catch (error) {
     // A lease may have keys outside the prefix; that must not stop the other writes.
     if (!step.before?.lease || !isRpcError(error, rpcErrors.permissionDenied)) throw error;

@@ -81,7 +81,7 @@ describe("the name decides which program runs", () => {
   });
 
   test.each([
-    ["ctl", "KEY-VALUE COMMANDS\n  ctl compaction "],
+    ["ctl", "KEY-VALUE COMMANDS\n  ctl changes "],
     ["ctl get", "--limit=<int>"],
     ["ctl:get", "$ etcdx ctl get"],
     ["ctl member", "\n  ctl member add "],

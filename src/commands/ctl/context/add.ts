@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { MaintenanceService } from "../../../api/gen/etcdserverpb.ts";
+import { isBucketUrl } from "../../../base/bucket-url.ts";
 import { formatGoDuration } from "../../../base/go-duration.ts";
 import { escapeForTerminal } from "../../../base/terminal-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
@@ -19,6 +20,7 @@ import { endpointProblem } from "../../../cli/failures/endpoint-problem.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import {
   applySettings,
+  BACKUP_KEYS,
   CONTEXT,
   KEYS,
   LOGIN,
@@ -40,7 +42,7 @@ export const contextAdd = command({
   examples: [
     "context add prod --endpoints=https://10.0.0.1:2379 --cacert=ca.pem --user=root",
     "context add staging --client-config=etcdx-cluster/admin/client.json",
-    "context add node --from kubeadm",
+    "context add node --from kubeadm --backups /var/lib/etcdx-backup",
   ],
   synopsis: "add <name>",
   args: { name: { name: "name", required: true, description: "name of the new context" } },
@@ -49,6 +51,10 @@ export const contextAdd = command({
       choices: ["kubeadm", "k3s", "rke2"],
     }),
     dir: textFlag("with --from, replaces /etc/kubernetes or /var/lib/rancher/PLATFORM"),
+    backups: textFlag(
+      "backup directory or s3:// URL of this cluster, which changes and undo then read",
+    ),
+    identity: textFlag("with --backups, the file with the private key of age that decrypts them"),
     "store-password": boolFlag("save the password as plain text; otherwise each command asks"),
     replace: boolFlag("replace a context of this name"),
     check: boolFlag("test the connection first", { value: true }),
@@ -110,6 +116,12 @@ function settingsOf({ values }: Call, { endpoints, login }: ClientOptions): Sett
     const text = typeof value === "bigint" ? formatGoDuration(value) : String(value);
     settings.set(name, PATHS.includes(name) ? resolve(text) : text);
   }
+  for (const name of BACKUP_KEYS) {
+    const text = values.text(name) || values.saved.get(name);
+    if (text) settings.set(name, isBucketUrl(text) ? text : resolve(text));
+  }
+  if (settings.has("identity") && !settings.has("backups"))
+    throw badArguments("--identity needs --backups");
   const user = login !== undefined && "username" in login ? login : undefined;
   if (user === undefined && (values.text("user") !== "" || values.bool("store-password")))
     throw badArguments("a login needs --user and a password");

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { KVService } from "../../api/gen/etcdserverpb.ts";
+import { rpcErrors } from "../../api/rpc-errors.ts";
+import { type KeyRange, prefixRange } from "../../base/key-range.ts";
+import { isRpcError } from "../../client/index.ts";
+import type { LiveCluster, WriteSources } from "../../recovery/changes/read-writes.ts";
+import { listArchive, sourceOf } from "../../recovery/history/archive-choice.ts";
+import { RevisionTimes } from "../../recovery/history/revision-times.ts";
+import { callOptions } from "../../recovery/undo/undo-request.ts";
+import type { Call } from "../command.ts";
+import { durationMs, type Session, withClient } from "../connect.ts";
+import { badArguments } from "../failures/exit-code.ts";
+import { savedArchiveOf } from "../flags/recovery-flags.ts";
+import { archiveReader } from "./open-archive.ts";
+import { historyOf } from "./open-history.ts";
+
+/** Runs work with the cluster's history and with its archive, if the flags or the context name one. */
+export async function withWrites<T>(
+  call: Call,
+  session: Session,
+  work: (sources: WriteSources & { readonly cluster: LiveCluster }) => Promise<T>,
+): Promise<T> {
+  const archive = await archiveSources(call);
+  const options = { ...session.options, waitsForRateLimits: true };
+  return withClient(options, (client) =>
+    RevisionTimes.with(options, (times) => {
+      const patienceMs = durationMs(call.values, "command-timeout");
+      return work({
+        ...archive,
+        cluster: { client, patienceMs, times, history: historyOf(call, session, client) },
+      });
+    }),
+  );
+}
+
+/** The archive alone. */
+export async function archivedWrites(call: Call): Promise<WriteSources> {
+  const sources = await archiveSources(call);
+  if (sources.listed === undefined)
+    throw badArguments("--archive-only needs --from, or a context with backups");
+  return { ...sources, cluster: undefined };
+}
+
+async function archiveSources(call: Call): Promise<Omit<WriteSources, "cluster">> {
+  const location = savedArchiveOf(call.values);
+  const listed = location && (await listArchive(location));
+  // This names the cause if there are no backups.
+  if (listed?.all.backups.length === 0) sourceOf(listed, { kind: "latest" }, "--from");
+  return { listed, withArchive: archiveReader(call), reporter: call.reporter };
+}
+
+/** A change can span prefixes, so all keys are read, unless the user may read only this prefix. */
+export async function readableRange({ cluster }: WriteSources, prefix: string): Promise<KeyRange> {
+  const all = prefixRange("");
+  if (cluster === undefined || prefix === "") return all;
+  try {
+    const options = { ...callOptions(cluster), repeatable: true, isOptional: true };
+    await cluster.client.call(
+      KVService.range,
+      { ...all, countOnly: true, serializable: true },
+      options,
+    );
+    return all;
+  } catch (error) {
+    if (isRpcError(error, rpcErrors.permissionDenied)) return prefixRange(prefix);
+    throw error;
+  }
+}

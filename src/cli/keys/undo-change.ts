@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { binaryString, bytesOf } from "../../base/binary-string.ts";
+import { encodeText } from "../../base/byte-text.ts";
+import type { KeyRange } from "../../base/key-range.ts";
+import { escapeForTerminal, printable } from "../../base/terminal-text.ts";
+import { parseChangeId } from "../../recovery/changes/change.ts";
+import {
+  changeOfRevisions,
+  findChange,
+  type Revisions,
+} from "../../recovery/changes/find-change.ts";
+import { planChange } from "../../recovery/changes/plan-change.ts";
+import type { WriteSources } from "../../recovery/changes/read-writes.ts";
+import { whatOf } from "../../recovery/changes/summary.ts";
+import { timelineOfCluster } from "../../recovery/read/choose-timeline.ts";
+import { otherMeanings } from "../../recovery/undo/prefix-history.ts";
+import { readKeys } from "../../recovery/undo/read-back.ts";
+import { expiredAmong } from "../../recovery/undo/read-undo.ts";
+import { CHANGED } from "../../recovery/undo/write-plan.ts";
+import type { Call } from "../command.ts";
+import { openSession } from "../connect.ts";
+import { counted } from "../counted.ts";
+import { badArguments, ExitCode } from "../failures/exit-code.ts";
+import { selectionOf, unusedText } from "../flags/selection-flags.ts";
+import { readableRange, withWrites } from "./open-writes.ts";
+import { Records } from "./records.ts";
+import { runPlan, totals } from "./run-plan.ts";
+
+/**
+ * `undo --change` and `undo --revisions`.
+ * @param prefix only keys with this prefix are written
+ */
+export async function undoChange(call: Call, prefix: string): Promise<number> {
+  const { values, reporter } = call;
+  const [id, ...more] = wantedRevisions(call);
+  const selection = selectionOf(values, prefix);
+  const session = await openSession(call);
+  const records = await Records.open(call, session.format);
+  await withWrites(call, session, async (sources) => {
+    const { cluster } = sources;
+    const range = await readableRange(sources, prefix);
+    const gaps: { text: string; revision: number }[] = [];
+    const quiet = {
+      ...sources,
+      onGap: (text: string, revision: number) => gaps.push({ text, revision }),
+    };
+    const change = values.changed("change")
+      ? await findChange(quiet, range, id)
+      : await changeOfRevisions(quiet, range, [id, ...more]);
+    const start = binaryString(encodeText(prefix));
+    const touches = new Map(
+      [...change.touches].filter(([name]) => name.startsWith(start) && selection.has(name)),
+    );
+    const present = await readKeys(cluster, touches.keys());
+    const leases = new Set([...touches.values()].flatMap(({ before }) => before?.lease || []));
+    const expiredLeases = await expiredAmong(cluster, [...leases]);
+    const rules = {
+      dropsExpiredLeases: values.bool("drop-expired-leases"),
+      includesLocks: values.bool("include-locks"),
+    };
+    const doubts = selection.unused.map(
+      ({ flag, text }) => `${unusedText(flag, text, "key of the change")}; correct it, or omit it`,
+    );
+    doubts.push(...(await otherHistories(sources, range, id.first)));
+    if (touches.size === 0)
+      doubts.push(
+        `the change has no key under ${printable(prefix)}, or none that the selection includes`,
+      );
+    const later = gaps.filter(({ revision }) => revision >= change.first).map(({ text }) => text);
+    const left = change.touches.size - touches.size;
+    const title = values.changed("change")
+      ? `Change ${change.id} (${printable(whatOf(change))})`
+      : "Those revisions";
+    const steps = await runPlan(
+      {
+        call,
+        session,
+        cluster,
+        records,
+        summary: (planned) => [
+          `${title}: ${planned.length === 0 ? "nothing to revert" : totals(planned)}`,
+          ...(left > 0 ? [`The selection leaves out ${counted(left, "changed key")}.`] : []),
+        ],
+        // The plan compares values, but in a gap, an object that it deletes may have been edited.
+        doubts: (planned) => [
+          ...doubts,
+          ...(planned.some(({ action }) => action === "delete") ? later : []),
+        ],
+      },
+      planChange(rules, { touches, present, expiredLeases }),
+    );
+    for (const { name, reason, isDerived } of steps)
+      if (reason === CHANGED && !isDerived)
+        reporter.lack(
+          `${escapeForTerminal(bytesOf(name))} was written at the same moment; repeat the command`,
+        );
+  }).finally(() => records.flush());
+  return ExitCode.success;
+}
+
+/** After a restore, a revision can mean a write of each of two timelines. */
+async function otherHistories(
+  { cluster, listed }: WriteSources,
+  { key }: KeyRange,
+  revision: number,
+) {
+  if (cluster === undefined || listed?.timeline !== "") return [];
+  const catalog = timelineOfCluster(listed.all, (await cluster.history.read(key)).clusterId, "");
+  return otherMeanings({ catalog, target: { kind: "revision", revision }, identities: [] }, "");
+}
+
+function wantedRevisions({ values }: Call): [Revisions, ...Revisions[]] {
+  const flag = values.changed("change") ? "change" : "revisions";
+  const words = flag === "change" ? [values.text(flag)] : values.text(flag).split(",");
+  const [first, ...others] = words.map(parseChangeId);
+  if (first !== undefined && others.every((span) => span !== undefined)) return [first, ...others];
+  throw badArguments(
+    flag === "change"
+      ? "--change needs an ID that etcdx changes lists, such as 5120-5127"
+      : "--revisions needs a list such as 5120-5125,5127",
+  );
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { type Call, command } from "../../cli/command.ts";
+import { forceFlag } from "../../cli/failures/command-reporter.ts";
+import { boolFlag, listFlag, textFlag, uintFlag } from "../../cli/flags/flag.ts";
+import { savedArchiveFlags } from "../../cli/flags/recovery-flags.ts";
+import { viewFlags } from "../../cli/flags/view-flags.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
+
+export const changes = command({
+  words: ["changes"],
+  group: CtlGroup.keyValue,
+  isOwn: true,
+  isTopic: true,
+  summary: "Lists what people have changed, so that undo can revert one change",
+  description:
+    "Lists recent changes, newest first. With an ID, it shows the objects and differences of one change.\n\n" +
+    "In Kubernetes, a change is one action of one author, such as a kubectl command or a Helm upgrade,\n" +
+    "with what controllers have deleted as its consequence. Leases, events, status and frequent automated\n" +
+    "writers are only counted. Other keys are grouped by transaction, and by bursts under one prefix.\n\n" +
+    "It reads the cluster's history since the last compaction, and before that the archive of --from or of\n" +
+    "the context. A time with ~ is taken from the objects. To revert a change: etcdx undo --change ID",
+  examples: [
+    "changes",
+    "changes --namespace shop --since 6h --from /var/lib/etcdx-backup",
+    "changes 5120-5127",
+  ],
+  synopsis: "changes [options] [change]",
+  args: { change: { name: "change", description: "ID of the change to show" } },
+  flags: {
+    since: textFlag(
+      "only changes after this revision or time, such as 4711, 10m or 2027-01-31T23:59",
+      { value: "1h" },
+    ),
+    until: textFlag("only changes up to this revision or time"),
+    namespace: listFlag("only changes in these Kubernetes namespaces", []),
+    by: listFlag("only changes of authors whose names begin so, such as helm or kubectl", []),
+    prefix: textFlag("only changes of keys with this prefix"),
+    all: boolFlag("also list routine writes and frequent automated writers"),
+    limit: uintFlag("maximum number of changes to list, 0 for all", 50n),
+    ...savedArchiveFlags,
+    "archive-only": boolFlag("read only the archive, and need no cluster"),
+    ...viewFlags,
+    force: forceFlag,
+  },
+  run,
+});
+
+async function run(call: Call): Promise<number> {
+  return (await import("../../cli/keys/show-changes.ts")).showChanges(call);
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Which writes are those of controllers, and which change has made a controller delete an object.
+
+import { contentPrefix, isAutomatic, serviceOfEndpoints } from "../../kubernetes/object-key.ts";
+import type { Change } from "./change.ts";
+import type { WriteClock } from "./clock.ts";
+import { DELETE, DIRECT, type ObjectWrite } from "./object-write.ts";
+
+const CONTROLLERS = /^(kube-(controller-manager|apiserver|scheduler)|kubelet|k3s|rke2)$/;
+/** The tools that people run. They may edit an object that a controller owns. */
+export const TOOLS = /^(kubectl|helm$|oc$|k9s|terraform|Mozilla|\()/i;
+/** Controllers delete these all the time, and nothing shows whether a person has. */
+const REPLACEABLE = ["Pod", "ReplicaSet", "Job", "ControllerRevision", "EndpointSlice"];
+/** The deleted objects that are remembered. */
+const DELETED_MAX = 200_000;
+/** A controller removes the objects that it owns this long after their owner's change. */
+const REACTION_MS_MAX = 30_000;
+
+/** A write that no person has asked for. If it is a cascade, `change` has deleted what the object belongs to. */
+export type Cause =
+  | { readonly isCascade: true; readonly change: Change }
+  | { readonly isCascade: false };
+
+const ROUTINE: Cause = { isCascade: false };
+
+export class Causes {
+  readonly #clock: WriteClock;
+  /** By the UID of an object, and by the key of a Service. */
+  readonly #deleted = new Map<string, Change>();
+  /** The terminating namespaces by their names, and definitions by the prefixes of their resources. */
+  readonly #emptied = new Map<string, Change>();
+  /** When a change has last written each object, by its UID. */
+  readonly #edited = new Map<string, WriteClock["moment"]>();
+
+  constructor(clock: WriteClock) {
+    this.#clock = clock;
+  }
+
+  /** Whether a deleted object is back with its UID, which the API server never does. */
+  isRevived({ action, object }: ObjectWrite): boolean {
+    return action === "created" && object !== undefined && this.#deleted.has(object.metadata.uid);
+  }
+
+  /** Undefined for a write that may be a person's. */
+  of(write: ObjectWrite): Cause | undefined {
+    const { action, author, object, name } = write;
+    if (action === "ending" && write.after === undefined)
+      this.#emptied.delete(containerOf(write) ?? "");
+    if (action === "status" || action === "ending") return ROUTINE;
+    if (author === DIRECT) return undefined;
+    const change = action === "deleted" ? this.#cascadeOf(write) : undefined;
+    if (change !== undefined) {
+      this.record(write, change);
+      // A controller has created it while its owner was being deleted.
+      return (write.before?.createRevision ?? 0) > change.first
+        ? ROUTINE
+        : { isCascade: true, change };
+    }
+    const isManaged = object?.metadata.labels?.["kube-aggregator.kubernetes.io/automanaged"];
+    if (CONTROLLERS.test(author) || isManaged || (action === "created" && isAutomatic(name)))
+      return ROUTINE;
+    if (!object?.isControlled) return undefined;
+    if (author !== DELETE) return TOOLS.test(author) && write.recordedMs > 0 ? undefined : ROUTINE;
+    const isReaction = object.owners.some((uid) => {
+      const moment = this.#edited.get(uid);
+      return moment !== undefined && this.#clock.sinceMs(moment) <= REACTION_MS_MAX;
+    });
+    return isReaction || REPLACEABLE.some((kind) => object.is(kind)) ? ROUTINE : undefined;
+  }
+
+  /** Notes a write of a change. */
+  record(write: ObjectWrite, change: Change): void {
+    const { action, object, name } = write;
+    if (object === undefined) return;
+    const [{ uid }, container] = [object.metadata, containerOf(write)];
+    const names = [uid, ...(object.is("Service") ? [name] : [])];
+    if (action === "deleted") {
+      for (const each of names) remember(this.#deleted, each, change);
+      if (container !== undefined && write.after !== undefined)
+        this.#emptied.set(container, change);
+      return;
+    }
+    for (const each of names) this.#deleted.delete(each);
+    this.#emptied.delete(container ?? "");
+    remember(this.#edited, uid, this.#clock.moment);
+  }
+
+  #cascadeOf({ object, name, namespace }: ObjectWrite): Change | undefined {
+    const claim = object?.is("PersistentVolume") ? object.spec.claimRef?.uid : undefined;
+    const isReclaimed = object?.spec.persistentVolumeReclaimPolicy === "Delete";
+    const owners = [
+      ...(object?.owners ?? []),
+      (isReclaimed && claim) || "",
+      serviceOfEndpoints(name) ?? "",
+    ];
+    return (
+      owners.map((owner) => this.#deleted.get(owner)).find((change) => change !== undefined) ??
+      (object?.is("Namespace") ? undefined : this.#emptied.get(namespace)) ??
+      this.#emptied.get(/^(\/[^/]+){3}\//.exec(name)?.[0] ?? "")
+    );
+  }
+}
+
+function containerOf({ object, name, label }: ObjectWrite): string | undefined {
+  return object?.is("Namespace") ? label : contentPrefix(name);
+}
+
+function remember<T>(map: Map<string, T>, key: string, value: T): void {
+  map.delete(key);
+  map.set(key, value);
+  if (map.size > DELETED_MAX) map.delete(map.keys().next().value ?? "");
+}

@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Groups the writes of a history into changes. ADR 90 has the rules and their reasons.
+
+import { ROUTINE_KEYS } from "../../kubernetes/object-key.ts";
+import { StoredObject } from "../../kubernetes/stored-object.ts";
+import { Causes } from "./causes.ts";
+import { Change } from "./change.ts";
+import { type Moment, WriteClock } from "./clock.ts";
+import { continues } from "./continues.ts";
+import {
+  DELETE,
+  DIRECT,
+  HELM,
+  type ObjectWrite,
+  objectWrite,
+  UNKNOWN,
+  type Write,
+} from "./object-write.ts";
+
+/** A longer pause ends an action. Objects record whole seconds, so their times need more. */
+const PAUSE_MS = { exact: 1500, recorded: 2000 };
+/** Only this close does an action go on with something of another kind in another place. */
+const CLOSE = { ms: 400, revisions: 10 };
+/** Without any time, so many revisions end an action. */
+const PAUSE_REVISIONS = 200;
+/** Helm can wait this long for its objects, before it completes its record of the release. */
+const HELM_MS_MAX = 30 * 60_000;
+/** A key is written by a program once its author has written it this often, each time within this interval. */
+const REPEATS = { count: 4, intervalMs: 30_000, keysMax: 100_000 };
+/** The actions that may still go on. */
+const OPEN_MAX = 64;
+
+/** Their leases have the clocks of the control plane. */
+const CLOCK_KEYS = /^\/[^/]+\/leases\/kube-system\//;
+
+interface Action {
+  readonly change: Change;
+  moment: Moment;
+  /** What its last write did; equal for the writes of one sweep. */
+  signature: string;
+  /** The key of a Helm release that is still pending. */
+  release: string | undefined;
+}
+
+export interface GroupingOptions {
+  /** Whether the change that begins at this revision keeps the values of its keys. */
+  readonly keepsValues?: (first: number) => boolean;
+  /** Whether each routine write becomes a change too. */
+  readonly listsRoutine?: boolean;
+  /** Receives each change when it begins. */
+  readonly onChange: (change: Change) => void;
+  /** Receives each write that is part of no change. */
+  readonly onRoutine?: (write: Write, unixMs: number) => void;
+}
+
+export class Grouper {
+  readonly #options: GroupingOptions;
+  readonly #clock = new WriteClock();
+  readonly #causes = new Causes(this.#clock);
+  /** The latest first. */
+  #open: Action[] = [];
+  readonly #repeats = new Map<string, { author: string; moment: Moment; count: number }>();
+  /** The changes that keep their values, and so want to know of later edits. */
+  readonly #kept: Change[] = [];
+
+  constructor(options: GroupingOptions) {
+    this.#options = options;
+  }
+
+  /** Makes a change keep the values of its keys, and learn of later edits. */
+  keep(change: Change): void {
+    this.#kept.push(change);
+  }
+
+  /** Adds a write to a change of the caller, instead of grouping it. */
+  addTo(change: Change, write: Write): void {
+    const object = objectWrite(write, 0);
+    this.#touch(change, write, object, false);
+    if (object !== undefined) this.#causes.record(object, change);
+  }
+
+  /** After a gap or a restore, no write continues an earlier action. */
+  interrupt(): void {
+    this.#open = [];
+  }
+
+  /** @param writes all writes of one revision */
+  add(writes: readonly Write[]): void {
+    const [first] = writes;
+    if (first === undefined) return;
+    const clock = this.#clock;
+    clock.advance(first.revision, first.timeMs);
+    // The API server writes one key in each revision.
+    if (writes.length === 1 && ROUTINE_KEYS.test(first.name)) {
+      if (!clock.isExact && CLOCK_KEYS.test(first.name))
+        clock.observe(
+          Date.parse(StoredObject.of(first.name, first.after?.value)?.spec.renewTime ?? ""),
+        );
+      this.#routine(first, undefined);
+      return;
+    }
+    const write = writes.length === 1 ? objectWrite(first, clock.nowMs) : undefined;
+    if (write === undefined) this.#addKeys(writes, first);
+    else this.#addObject(write);
+  }
+
+  #addObject(given: ObjectWrite): void {
+    const write = this.#causes.isRevived(given) ? { ...given, author: DIRECT } : given;
+    if (!this.#clock.isExact && write.author !== DIRECT) this.#clock.observe(write.recordedMs);
+    const cause = this.#causes.of(write);
+    if (cause !== undefined) {
+      if (cause.isCascade) this.#touch(cause.change, write, write, true);
+      else this.#routine(write, write);
+      return;
+    }
+    if (
+      write.action !== "deleted" &&
+      write.author !== HELM &&
+      this.#isRepeated(write, write.author)
+    ) {
+      this.#routine(write, write);
+      return;
+    }
+    const signature = `${write.action} ${write.action === "changed" ? write.fields : write.kind}`;
+    const candidates = this.#open.filter((each) => this.#continues(each, write, signature));
+    const action =
+      candidates.find(({ change }) => change.places.has(write.namespace)) ??
+      candidates[0] ??
+      this.#begin(write, write.author, true);
+    const { change } = action;
+    if (change.author === DELETE || change.author === UNKNOWN) change.author = write.author;
+    if (write.isHelmRelease && write.action === "created") action.release = write.name;
+    else if (write.name === action.release) action.release = undefined;
+    this.#extend(action, write, write.namespace, signature);
+    this.#touch(change, write, write, false);
+    this.#causes.record(write, change);
+  }
+
+  #continues(
+    { change, moment, signature, release }: Action,
+    write: ObjectWrite,
+    own: string,
+  ): boolean {
+    if (!change.isOfKubernetes) return false;
+    return continues(change, write, {
+      hasPaused: this.#hasPaused(moment),
+      isClose: this.#isClose(moment, write),
+      isAlike: own === signature,
+      isPending: release !== undefined && this.#clock.sinceMs(moment) <= HELM_MS_MAX,
+    });
+  }
+
+  /** Other keys than Kubernetes': a transaction, or a burst of like writes under one prefix. */
+  #addKeys(writes: readonly Write[], first: Write): void {
+    const hasLeases = writes.every(({ before, after }) => (after ?? before)?.lease !== 0n);
+    if (hasLeases || (writes.length === 1 && first.after && this.#isRepeated(first, ""))) {
+      for (const write of writes) this.#routine(write, undefined);
+      return;
+    }
+    const place = sharedFolder(writes.map(({ name }) => name));
+    const verb = first.after === undefined ? "deleted" : first.before ? "changed" : "created";
+    const signature = writes.length > 1 ? "" : `${verb} ${/^.[^/]*\//.exec(first.name) ?? ""}`;
+    const isBurst = ({ change, moment, signature: other }: Action): boolean =>
+      other === signature &&
+      !change.isOfKubernetes &&
+      !change.touches.has(first.name) &&
+      !this.#hasPaused(moment);
+    const action = (signature !== "" && this.#open.find(isBurst)) || this.#begin(first, "", false);
+    this.#extend(action, first, place, signature);
+    for (const write of writes) this.#touch(action.change, write, undefined, false);
+  }
+
+  #hasPaused(moment: Moment): boolean {
+    const clock = this.#clock;
+    if (!clock.isExact && clock.revisionsSince(moment) > PAUSE_REVISIONS) return true;
+    return clock.sinceMs(moment) > (clock.isExact ? PAUSE_MS.exact : PAUSE_MS.recorded);
+  }
+
+  #isClose(moment: Moment, { recordedMs }: ObjectWrite): boolean {
+    const clock = this.#clock;
+    if (clock.isExact) return clock.sinceMs(moment) <= CLOSE.ms;
+    // A write's own time may be just past the next second. Without one, only other writes show a pause.
+    const isLater = recordedMs === 0 && clock.sinceMs(moment) > CLOSE.ms;
+    return !isLater && clock.revisionsSince(moment) <= CLOSE.revisions;
+  }
+
+  #isRepeated({ name }: Write, author: string): boolean {
+    const last = this.#repeats.get(name);
+    // Two writes within one second leave no record of the second one's author.
+    const isSame = last?.author === author || author === UNKNOWN || last?.author === UNKNOWN;
+    const goesOn = last && isSame && this.#clock.sinceMs(last.moment) <= REPEATS.intervalMs;
+    const count = goesOn ? last.count + 1 : 0;
+    this.#repeats.delete(name);
+    this.#repeats.set(name, {
+      author: goesOn && author === UNKNOWN ? last.author : author,
+      moment: this.#clock.moment,
+      count,
+    });
+    if (this.#repeats.size > REPEATS.keysMax)
+      this.#repeats.delete(this.#repeats.keys().next().value ?? "");
+    return count >= REPEATS.count;
+  }
+
+  #newChange({ revision: first }: Write, author: string, isOfKubernetes: boolean): Change {
+    const { nowMs: unixMs, isExact: isTimeExact } = this.#clock;
+    const change = new Change({ first, author, unixMs, isTimeExact, isOfKubernetes });
+    if (this.#options.keepsValues?.(first)) this.keep(change);
+    this.#options.onChange(change);
+    return change;
+  }
+
+  #begin(write: Write, author: string, isOfKubernetes: boolean): Action {
+    const change = this.#newChange(write, author, isOfKubernetes);
+    return { change, moment: this.#clock.moment, signature: "", release: undefined };
+  }
+
+  #extend(action: Action, { revision }: Write, place: string, signature: string): void {
+    action.change.last = revision;
+    action.change.lastMs = this.#clock.nowMs;
+    action.change.places.add(place);
+    Object.assign(action, { moment: this.#clock.moment, signature });
+    const others = this.#open.filter((each) => each !== action);
+    this.#open = [
+      action,
+      ...others.filter((each, at) => at < OPEN_MAX || (each.release && at < 2 * OPEN_MAX)),
+    ];
+  }
+
+  /** A routine write is a change of its own only on request. */
+  #routine(write: Write, object: ObjectWrite | undefined): void {
+    const { listsRoutine, keepsValues, onRoutine } = this.#options;
+    if (!listsRoutine && !keepsValues?.(write.revision)) {
+      onRoutine?.(write, this.#clock.nowMs);
+      return;
+    }
+    const change = this.#newChange(write, object?.author ?? "", object !== undefined);
+    change.isRoutine = true;
+    change.places.add(object?.namespace ?? sharedFolder([write.name]));
+    this.#touch(change, write, object, false);
+  }
+
+  #touch(change: Change, write: Write, object: ObjectWrite | undefined, isCascade: boolean): void {
+    const { name, before, after } = write;
+    const isKept = this.#kept.includes(change);
+    const exists = object ? !["deleted", "ending"].includes(object.action) : after !== undefined;
+    const existed = object ? !["created", "ending"].includes(object.action) : before !== undefined;
+    const touch = change.touches.get(name) ?? {
+      kind: object?.kind ?? "",
+      label: object?.label ?? name,
+      isCascade,
+      existed,
+      exists: existed,
+      isReplaced: false,
+      fields: [],
+      before: isKept && existed ? before : undefined,
+      after: undefined,
+      editedAt: 0,
+    };
+    touch.isReplaced ||=
+      exists && (!touch.exists || object?.fields.includes("metadata.uid") === true);
+    touch.exists = exists;
+    touch.after = isKept && exists ? after : undefined;
+    touch.fields = [...new Set([...touch.fields, ...(object?.fields ?? [])])];
+    change.touches.set(name, touch);
+    change.writes++;
+    if (change.isRoutine || isCascade) return;
+    for (const earlier of this.#kept) {
+      const edited = earlier === change ? undefined : earlier.touches.get(name);
+      if (edited !== undefined) edited.editedAt ||= write.revision;
+    }
+  }
+}
+
+/** The longest prefix of all keys that ends with a slash. */
+export function sharedFolder(names: Iterable<string>): string {
+  let shared: string | undefined;
+  for (const name of names) {
+    shared ??= name.slice(0, name.lastIndexOf("/") + 1);
+    while (!name.startsWith(shared))
+      shared = shared.slice(0, shared.slice(0, -1).lastIndexOf("/") + 1);
+  }
+  return shared ?? "";
+}

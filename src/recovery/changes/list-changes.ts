@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { KeyRange } from "../../base/key-range.ts";
+import type { Break } from "../history/ancestry.ts";
+import type { Target } from "../read/target.ts";
+import { TOOLS } from "./causes.ts";
+import { type Change, verbOf } from "./change.ts";
+import { Grouper } from "./grouper.ts";
+import { readWrites, type Start, type WriteSources } from "./read-writes.ts";
+
+/** An author other than a person's tool is a program once it has made more changes than this in the period. */
+const PROGRAM_CHANGES = 15;
+/** Older changes are dropped, and counted. */
+const CHANGES_MAX = 200_000;
+
+export interface ChangesQuery {
+  readonly range: KeyRange;
+  readonly since: Start;
+  readonly until: Target;
+  /** Whether routine writes and the changes of programs are listed too. */
+  readonly listsAll: boolean;
+  readonly isWanted: (change: Change) => boolean;
+}
+
+export interface ChangeList {
+  /** The newest first. */
+  readonly lines: readonly (Change | Break)[];
+  /** The number of writes in the period that are routine. */
+  readonly routine: number;
+  /** The number of changes of each program that are not listed. */
+  readonly programs: ReadonlyMap<string, number>;
+  readonly dropped: number;
+  /** The revision after which the history begins, if that may be after `since`. */
+  readonly beginsAfter: number | undefined;
+}
+
+export async function listChanges(sources: WriteSources, query: ChangesQuery): Promise<ChangeList> {
+  const { range, since, until, listsAll, isWanted } = query;
+  // A write without a time may be in any period.
+  const isInPeriod = (first: number, last: number, unixMs: number): boolean =>
+    (since.kind === "time" ? unixMs === 0 || unixMs >= since.unixMs : last > since.revision) &&
+    (until.kind === "time"
+      ? unixMs <= until.unixMs
+      : until.kind === "latest" || first <= until.revision);
+  const all: (Change | Break)[] = [];
+  let [routine, dropped, firstMs] = [0, 0, 0];
+  const grouper = new Grouper({
+    listsRoutine: listsAll,
+    onChange: (change) => {
+      firstMs ||= change.unixMs;
+      if (all.push(change) > 2 * CHANGES_MAX) dropped += all.splice(0, CHANGES_MAX).length;
+    },
+    onRoutine: ({ revision }, unixMs) => {
+      firstMs ||= unixMs;
+      if (isInPeriod(revision, revision, unixMs)) routine++;
+    },
+  });
+  const { firstRevision, hasPoint } = await readWrites(sources, range, since, {
+    add: (writes) => grouper.add(writes),
+    interrupt: (about) => {
+      grouper.interrupt();
+      all.push(about);
+    },
+  });
+  const inPeriod = all.filter(
+    (line) => "text" in line || isInPeriod(line.first, line.last, line.lastMs),
+  );
+  const changes = inPeriod.filter((line): line is Change => "touches" in line && !line.isRoutine);
+  const byAuthor = Map.groupBy(changes, ({ author }) => author);
+  const isProgram = (author: string): boolean =>
+    !listsAll &&
+    author !== "" &&
+    !TOOLS.test(author) &&
+    (byAuthor.get(author)?.length ?? 0) > PROGRAM_CHANGES;
+  const programs = new Map<string, number>();
+  const lines = inPeriod.filter((line) => {
+    if ("text" in line) return true;
+    if (!isWanted(line)) return false;
+    if (isProgram(line.author)) programs.set(line.author, (programs.get(line.author) ?? 0) + 1);
+    else if (listsAll || [...line.touches.values()].some(verbOf)) return true;
+    else routine += line.writes;
+    return false;
+  });
+  const isWhole = hasPoint || (since.kind === "time" && firstMs > 0 && firstMs <= since.unixMs);
+  return {
+    lines: lines.reverse(),
+    routine,
+    programs,
+    dropped,
+    beginsAfter: isWhole ? undefined : firstRevision,
+  };
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
+import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { bytesOf } from "../../base/binary-string.ts";
+import { StoredObject } from "../../kubernetes/stored-object.ts";
+import { deployment, type Sample } from "../../kubernetes/testing/sample-objects.ts";
+import { planObjects } from "../undo/plan-objects.ts";
+import { isWrite } from "../undo/undo-plan.ts";
+import type { Change } from "./change.ts";
+import { Grouper } from "./grouper.ts";
+import { planChange } from "./plan-change.ts";
+import { whatOf } from "./summary.ts";
+
+const RULES = { dropsExpiredLeases: false, includesLocks: false };
+const AROUND = { absent: new Set<string>(), contents: new Map(), services: new Map() };
+
+/** A store whose writes are grouped. */
+class Store {
+  readonly present = new Map<string, KeyValue>();
+  readonly changes: Change[] = [];
+  timeMs = 1;
+  #revision = 1;
+  readonly #grouper = new Grouper({
+    keepsValues: () => true,
+    onChange: (change) => this.changes.push(change),
+  });
+
+  /** One transaction. Undefined deletes a key. */
+  write(values: Readonly<Record<string, Uint8Array | undefined>>, pauseMs = 60_000): void {
+    const [revision, timeMs] = [++this.#revision, this.timeMs + pauseMs];
+    this.timeMs = timeMs;
+    const writes = Object.entries(values).map(([name, value]) => {
+      const before = this.present.get(name);
+      const { createRevision = revision, version = 0 } = before ?? {};
+      const after = value && {
+        key: bytesOf(name),
+        value,
+        createRevision,
+        modRevision: revision,
+        version: version + 1,
+        lease: 0n,
+      };
+      if (after === undefined) this.present.delete(name);
+      else this.present.set(name, after);
+      return { revision, name, before, after, timeMs };
+    });
+    this.#grouper.add(writes.filter(({ before, after }) => before ?? after));
+  }
+
+  plan(change = this.changes.at(-1)) {
+    const facts = {
+      touches: change?.touches ?? new Map(),
+      present: this.present,
+      expiredLeases: new Set<bigint>(),
+    };
+    return planObjects(planChange(RULES, facts), AROUND, this.timeMs);
+  }
+}
+
+const keyOf = (name: string): string => `/registry/deployments/shop/${name}`;
+const object = (uid: string, more: Partial<Sample> = {}) =>
+  deployment({ uid, generation: 1, fields: {}, ...more });
+
+test("a plan reverts each key that no later write has touched, loses no later value, and can be repeated", () => {
+  const keys = ["/a/1", "/a/2", "/a/3", "/a/4", "/a/5"];
+  for (let seed = 1; seed <= 300; seed++) {
+    const [random, store] = [new SeededRandom(seed), new Store()];
+    const textsOf = () => keys.map((key) => store.present.get(key)?.value[0]);
+    const writeSome = (value: number, percent: number) => {
+      const some = keys.filter(() => random.chance(percent));
+      store.write(
+        Object.fromEntries(
+          some.map((key) => [key, random.chance(30) ? undefined : Uint8Array.of(value)]),
+        ),
+      );
+      return textsOf();
+    };
+    const before = writeSome(1, 80);
+    const count = store.changes.length;
+    const after = writeSome(2, 60);
+    const mistake = store.changes[count];
+    const now = writeSome(3, 30);
+    if (mistake === undefined) continue;
+    const steps = store.plan(mistake);
+    store.write(
+      Object.fromEntries(steps.filter(isWrite).map((step) => [step.name, step.before?.value])),
+    );
+
+    expect(textsOf(), `seed ${seed}`).toEqual(
+      now.map((text, at) => (text === after[at] ? before[at] : text)),
+    );
+    expect(store.plan(mistake).filter(isWrite)).toEqual([]);
+    const named = steps.filter((step) => !isWrite(step)).map(({ name }) => name);
+    expect(named).toEqual(
+      keys.filter((_, at) => new Set([before[at], after[at], now[at]]).size === 3),
+    );
+  }
+});
+
+test("a burst under one prefix is one change, and a pause or another prefix begins the next", () => {
+  const store = new Store();
+  for (const [key, pauseMs] of [
+    ["/a/1", 0],
+    ["/b/1", 10],
+    ["/a/2", 10],
+    ["/a/3", 5000],
+  ] as const)
+    store.write({ [key]: Uint8Array.of(1) }, pauseMs);
+  expect(store.changes.map((change) => `${change.id} ${whatOf(change)}`)).toEqual([
+    "2-4 created /a/1 and /a/2",
+    "3 created /b/1",
+    "5 created /a/3",
+  ]);
+});
+
+test("a dependent belongs to its owner's delete, and comes back after it", () => {
+  const store = new Store();
+  store.write({ [keyOf("z")]: object("owner") });
+  store.write({ [keyOf("a")]: object("dependent", { owner: "owner" }) });
+  store.write({ [keyOf("z")]: undefined });
+  store.write({ [keyOf("a")]: undefined });
+  expect(store.plan().map(({ name, action, round }) => [name, action, round])).toEqual([
+    [keyOf("a"), "restore", 2],
+    [keyOf("z"), "restore", 1],
+  ]);
+});
+
+test("a created object with a finalizer is marked, and not removed", () => {
+  const store = new Store();
+  store.write({ [keyOf("a")]: object("u", { finalizer: "example.com/clean" }) });
+  const [step] = store.plan();
+  expect(step?.action).toBe("delete");
+  expect(StoredObject.of(keyOf("a"), step?.before?.value)?.metadata).toMatchObject({
+    deletionTimestamp: "1970-01-01T00:01:00Z",
+    finalizers: ["example.com/clean"],
+    generation: 2,
+  });
+});
+
+test("an object that someone has created again is a conflict", () => {
+  const store = new Store();
+  store.write({ [keyOf("a")]: object("old") });
+  store.write({ [keyOf("a")]: undefined });
+  store.write({ [keyOf("a")]: object("new") });
+  expect(store.plan(store.changes[1])).toMatchObject([
+    { action: "conflict", lack: expect.stringContaining("created again at revision 4") },
+  ]);
+});

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The steps that revert one change. They compare values instead of revisions, so they also hold after a restore.
+
+import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { bytesOf } from "../../base/binary-string.ts";
+import { equalBytes } from "../../base/bytes.ts";
+import { printable } from "../../base/terminal-text.ts";
+import { invalidity } from "../../kubernetes/invalidity.ts";
+import { isAutomatic } from "../../kubernetes/object-key.ts";
+import { revertFields } from "../../kubernetes/revert-fields.ts";
+import { StoredObject } from "../../kubernetes/stored-object.ts";
+import { conflict } from "../undo/plan-objects.ts";
+import { isLockKey } from "../undo/restore-key.ts";
+import { isWrite, LEASE_EXPIRED, LOCK, type Step } from "../undo/undo-plan.ts";
+import type { UndoRequest } from "../undo/undo-request.ts";
+import type { Touch } from "./change.ts";
+
+/** The fields that a step names. */
+const NAMED_MAX = 3;
+
+export interface ChangeFacts {
+  /** Keys are binary strings. */
+  readonly touches: ReadonlyMap<string, Touch>;
+  readonly present: ReadonlyMap<string, KeyValue>;
+  readonly expiredLeases: ReadonlySet<bigint>;
+}
+
+type Rules = Pick<UndoRequest, "dropsExpiredLeases" | "includesLocks">;
+
+/** In key order. A key that is as it was before the change has no step. */
+export function planChange(rules: Rules, { touches, present, expiredLeases }: ChangeFacts): Step[] {
+  return [...touches]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([name, touch]) => {
+      const now = present.get(name);
+      const step = stepOf(name, touch, now);
+      if (step === undefined || !isWrite(step)) return step ?? [];
+      const lease = (step.before ?? now)?.lease ?? 0n;
+      if (!rules.includesLocks && !(step.before && now) && isLockKey(bytesOf(name), lease))
+        return { ...step, action: "skip", reason: LOCK } as const;
+      if (step.before === undefined || !expiredLeases.has(lease)) return step;
+      return rules.dropsExpiredLeases
+        ? { ...step, before: { ...step.before, lease: 0n } }
+        : ({ ...step, action: "skip", reason: LEASE_EXPIRED } as const);
+    });
+}
+
+function stepOf(name: string, touch: Touch, kv: KeyValue | undefined): Step | undefined {
+  const { before, after, editedAt } = touch;
+  const [old, changed, now] = [before, after, kv].map((each) => StoredObject.of(name, each?.value));
+  const isDerived = touch.isCascade && (old?.isControlled === true || isAutomatic(name));
+  const facts = { name, before, now, isDerived, staysDeleted: false, mistakeRevision: 0 };
+  const step: Step = {
+    ...facts,
+    modRevision: kv?.modRevision ?? 0,
+    action: "restore",
+    reason: undefined,
+  };
+  const keep = (reason: string): Step => ({ ...step, action: "keep", reason });
+  const edited = (): Step =>
+    conflict(step, `it was written again at revision ${editedAt || kv?.modRevision}`);
+  const isSame = (one?: StoredObject) =>
+    one !== undefined && one.metadata.uid === now?.metadata.uid;
+  if (kv === undefined || now?.isTerminating) {
+    if (before === undefined) return undefined;
+    // An undo that was interrupted may have deleted the replacement.
+    if (after !== undefined && !touch.isReplaced) return keep("deleted later");
+    return now === undefined ? step : { ...step, reason: "it is terminating" };
+  }
+  const isAsLeft = isSame(changed)
+    ? editedAt === 0
+    : after !== undefined && equalBytes(after.value, kv.value);
+  if (before === undefined) {
+    if (after === undefined) return undefined;
+    if (isAsLeft) return { ...step, action: "delete" };
+    return (changed && now ? isSame(changed) : kv.createRevision === after.createRevision)
+      ? edited()
+      : keep("created again");
+  }
+  if (old && now && isSame(old))
+    return changed && isSame(changed) ? merging(step, old, changed, now) : undefined;
+  if (equalBytes(before.value, kv.value) && before.lease === kv.lease) return undefined;
+  if (isAsLeft) return step;
+  if (after !== undefined && kv.createRevision === after.createRevision) return edited();
+  return isDerived
+    ? keep("created again")
+    : conflict(step, `it was created again at revision ${kv.createRevision}`);
+}
+
+function merging(
+  step: Step,
+  before: StoredObject,
+  after: StoredObject,
+  now: StoredObject,
+): Step | undefined {
+  const result = revertFields(before, after, now);
+  if (result.kind === "unchanged") return undefined;
+  if (result.kind === "conflict")
+    return conflict(step, `a later write has also changed ${named(result.fields)}`);
+  const problem = invalidity(StoredObject.of(step.name, result.value), now);
+  if (problem !== undefined) return conflict(step, problem);
+  const { value, keptFields } = result;
+  const reason = keptFields.length === 0 ? undefined : `later edits stay: ${named(keptFields)}`;
+  return { ...step, before: { value, lease: step.before?.lease ?? 0n }, reason };
+}
+
+function named(fields: readonly string[]): string {
+  const more = fields.length - NAMED_MAX;
+  return printable(fields.slice(0, NAMED_MAX).join(", ")) + (more > 0 ? `, and ${more} more` : "");
+}

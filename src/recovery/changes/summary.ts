@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { bytesOf } from "../../base/binary-string.ts";
+import { decodeBytes } from "../../base/byte-text.ts";
+import { type Change, type Touch, type Verb, verbOf } from "./change.ts";
+import { sharedFolder } from "./grouper.ts";
+
+const VERBS: readonly Verb[] = ["created", "changed", "replaced", "deleted"];
+/** More objects or fields than this are counted instead of named. */
+const NAMED_MAX = 2;
+const HELM_RELEASE = /^sh\.helm\.release\.v1\.(.*)\.v(\d+)$/;
+
+const text = (name: string): string => decodeBytes(bytesOf(name));
+const count = (number: number, word: string): string =>
+  `${number} ${word}${number === 1 ? "" : "s"}`;
+
+/** The namespace or the prefix. Like `whatOf`, it has names from the cluster, which are not escaped. */
+export function whereOf({ places, isOfKubernetes }: Change): string {
+  if (!isOfKubernetes) return text(sharedFolder(places)) || "-";
+  const namespaces = [...places].filter((place) => place !== "").sort();
+  if (namespaces.length > NAMED_MAX) return `${namespaces.length} namespaces`;
+  return text(namespaces.join()) || "(cluster)";
+}
+
+/** A line such as `deleted Namespace payments, and with it 27 objects`. It has no values. */
+export function whatOf({ touches, isOfKubernetes }: Change): string {
+  const all = [...touches.values()].filter((touch) => verbOf(touch) !== undefined);
+  const releases = all.filter(({ label }) => HELM_RELEASE.test(label));
+  const others = all.filter((touch) => !touch.isCascade && !releases.includes(touch));
+  const own = others.length > 0 ? others : all.filter(({ isCascade }) => !isCascade);
+  const noun = isOfKubernetes ? "object" : "key";
+  const parts = VERBS.flatMap((verb) => {
+    const some = own.filter((touch) => verbOf(touch) === verb);
+    return some.length === 0
+      ? []
+      : `${verb} ${namesOf(some, noun)}${verb === "changed" ? fieldsOf(some) : ""}`;
+  });
+  const cascade = all.filter(({ isCascade }) => isCascade).length;
+  const newest = releases.find(({ existed, isCascade }) => !existed && !isCascade);
+  const [, release, version] = HELM_RELEASE.exec(newest?.label ?? "") ?? [];
+  return (
+    (release === undefined ? "" : `release ${text(release)}, revision ${version}: `) +
+    (parts.join("; ") || "no lasting effect") +
+    (cascade === 0 ? "" : `, and with it ${count(cascade, noun)}`)
+  );
+}
+
+function namesOf(touches: readonly Touch[], noun: string): string {
+  if (touches.length <= NAMED_MAX)
+    return touches.map(({ kind, label }) => text(`${kind} ${label}`.trim())).join(" and ");
+  const [kind, other] = new Set(touches.map((touch) => touch.kind));
+  return count(touches.length, kind && other === undefined && !kind.endsWith("s") ? kind : noun);
+}
+
+function fieldsOf(touches: readonly Touch[]): string {
+  const fields = [...new Set(touches.flatMap((touch) => touch.fields))].map(shortField);
+  if (fields.length === 0) return "";
+  return ` (${fields.length > NAMED_MAX ? count(fields.length, "field") : fields.join(", ")})`;
+}
+
+function shortField(path: string): string {
+  return path
+    .replace(/^metadata\.(label|annotation)s\./, "$1 ")
+    .replace(/^spec\.(.*template\.spec\.)?/, "");
+}

@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What every undo must know of Kubernetes. Its writes bypass the API server while the controllers run, so
+// the plan does what the API server would do, in an order that gives no controller a reason to interfere.
+
+import { bytesOf } from "../../base/binary-string.ts";
+import { shellWord } from "../../base/shell-word.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
+import {
+  contentPrefix,
+  isAutomatic,
+  locate,
+  needsItsService,
+  ROUTINE_KEYS,
+  rootsWith,
+} from "../../kubernetes/object-key.ts";
+import { isOpaqueObject, StoredObject } from "../../kubernetes/stored-object.ts";
+import { isWrite, type Step } from "./undo-plan.ts";
+
+/** The order of the writes. Each owner in the plan adds one round to its dependents. */
+const ROUND = { container: 0, object: 1, opaque: 100, address: 101, removal: 102, namespace: 103 };
+const OWNERS_MAX = 20;
+const GRACE_SECONDS_DEFAULT = 30;
+/** Controllers derive these from other objects. */
+const DERIVED_TYPES = ["pods", "replicasets", "controllerrevisions", "endpoints", "endpointslices"];
+
+/** Keys are binary strings. */
+export interface Surroundings {
+  /** The Namespaces and volumes that the plan refers to, and that do not exist. */
+  readonly absent: ReadonlySet<string>;
+  /** The keys under each of `contentPrefixes` that could be read. */
+  readonly contents: ReadonlyMap<string, readonly string[]>;
+  readonly services: ReadonlyMap<string, StoredObject>;
+}
+
+export function namespaceKey(root: string, namespace: string): string {
+  return `${rootsWith(root)[0]}namespaces/${namespace}`;
+}
+
+export function volumeKey(root: string, object: StoredObject): string | undefined {
+  const name = object.is("PersistentVolumeClaim") ? object.spec.volumeName : undefined;
+  return name ? `${root}persistentvolumes/${name}` : undefined;
+}
+
+/** Where the contents of a Namespace or a definition are; nothing for other objects. */
+export function contentPrefixes(name: string, object: StoredObject): readonly string[] {
+  return object.is("Namespace")
+    ? rootsWith(locate(name)?.root ?? "")
+    : [contentPrefix(name) ?? []].flat();
+}
+
+/** Completes the steps that write objects, and leaves the others as they are. */
+export function planObjects(steps: readonly Step[], around: Surroundings, nowMs: number): Step[] {
+  const objects = new Map<string, StoredObject>();
+  for (const { name, action, before } of steps) {
+    const object = action === "restore" ? StoredObject.of(name, before?.value) : undefined;
+    if (object !== undefined) objects.set(name, object);
+  }
+  const plan: Plan = {
+    ...around,
+    nowMs,
+    steps: new Map(steps.map((step) => [step.name, step])),
+    byUid: new Map([...objects.values()].map((object) => [object.metadata.uid, object])),
+    taken: takenAddresses(steps, around.services),
+  };
+  const planned = steps.map((step) => {
+    if (step.action === "delete" && step.now !== undefined) return removal(step, step.now, plan);
+    const object = objects.get(step.name);
+    if (object !== undefined) return restoration(step, object, plan);
+    if (needsItsService(step.name)) return { ...step, round: ROUND.address };
+    return step.before && isOpaqueObject(step.name, step.before.value)
+      ? { ...step, round: ROUND.opaque }
+      : step;
+  });
+  return withoutOrphans(planned, objects);
+}
+
+interface Plan extends Surroundings {
+  readonly nowMs: number;
+  readonly steps: ReadonlyMap<string, Step>;
+  /** The objects that come back. */
+  readonly byUid: ReadonlyMap<string, StoredObject>;
+  /** The key of the Service that keeps each address and node port. */
+  readonly taken: Map<string, string>;
+}
+
+const shown = (name: string): string => escapeForTerminal(bytesOf(name));
+
+export function conflict(step: Step, reason: string): Step {
+  const lack = `${shown(step.name)} is left as it is: ${reason}`;
+  return { ...step, action: "conflict", reason, lack };
+}
+
+function restoration(step: Step, object: StoredObject, plan: Plan): Step {
+  const { name, now } = step;
+  const { root = "", namespace = "" } = locate(name) ?? {};
+  if (object.isTerminating && now === undefined)
+    return { ...step, action: "skip", reason: "it was already terminating" };
+  const home = namespaceKey(root, namespace);
+  const isHomeless =
+    plan.absent.has(home) &&
+    !plan.absent.has(namespaceKey(root, "default")) &&
+    !isWrite(plan.steps.get(home));
+  if (namespace !== "" && isHomeless)
+    return conflict(step, `its namespace does not exist; bring back ${shown(home)} first`);
+  const isOther = now !== undefined && now.metadata.uid !== object.metadata.uid;
+  if (isOther && needsTermination(now))
+    return conflict(
+      step,
+      `another object has its name; run ${deleteCommand(name, now)}, and repeat the undo`,
+    );
+  const addresses = object.is("Service") ? addressesOf(object) : [];
+  const used = addresses.find((address) => (plan.taken.get(address) ?? name) !== name);
+  if (used !== undefined)
+    return conflict(
+      step,
+      `${shown(plan.taken.get(used) ?? "")} has its ${used} now; free that, and repeat the undo`,
+    );
+  for (const address of addresses) plan.taken.set(address, name);
+  // A kubelet does not start a pod again that it has begun to stop.
+  const isReplaced = isOther || (now?.isTerminating === true && object.is("Pod"));
+  const lack = lostData(step, object, plan);
+  const isDerived = step.isDerived ?? (object.isControlled || isAutomatic(name));
+  return {
+    ...step,
+    isReplaced,
+    isDerived,
+    round: roundOf(step, object, plan),
+    ...(lack && { lack }),
+  };
+}
+
+function roundOf({ name, now }: Step, object: StoredObject, { byUid }: Plan): number {
+  // No controller can create anything in a namespace that does not exist, but one empties a terminating one.
+  if (object.is("Namespace")) return now === undefined ? ROUND.namespace : ROUND.container;
+  if (contentPrefix(name) !== undefined) return ROUND.container;
+  if (needsItsService(name)) return ROUND.address;
+  let depth = 0;
+  for (let owners = [object]; depth < OWNERS_MAX; depth++) {
+    owners = [
+      ...new Set(owners.flatMap((each) => each.owners.flatMap((uid) => byUid.get(uid) ?? []))),
+    ];
+    if (owners.length === 0) break;
+  }
+  return ROUND.object + depth;
+}
+
+function lostData(
+  { name, now }: Step,
+  object: StoredObject,
+  { absent, steps }: Plan,
+): string | undefined {
+  if (now !== undefined) return undefined;
+  if (object.is("PersistentVolume") && object.spec.persistentVolumeReclaimPolicy === "Delete")
+    return `${shown(name)} has the reclaim policy Delete, so its data may be gone; etcd has only the object`;
+  const volume = volumeKey(locate(name)?.root ?? "", object);
+  return volume !== undefined && absent.has(volume) && !isWrite(steps.get(volume))
+    ? `the volume of ${shown(name)} has been deleted, and etcd cannot bring its data back`
+    : undefined;
+}
+
+function needsTermination(object: StoredObject): boolean {
+  const isRunning = object.is("Pod") && Boolean(object.spec.nodeName);
+  return isRunning || object.is("Namespace") || (object.metadata.finalizers ?? []).length > 0;
+}
+
+/** An object that something must clean up gets the marks with which the API server begins a deletion. */
+function removal(step: Step, now: StoredObject, plan: Plan): Step {
+  const { name } = step;
+  if (now.isTerminating) return { ...step, action: "keep", reason: "it is terminating" };
+  if (hasOtherContents(name, now, plan))
+    return conflict(
+      step,
+      `it has other objects; to delete them too, run ${deleteCommand(name, now)}`,
+    );
+  const round = contentPrefixes(name, now).length > 0 ? ROUND.namespace : ROUND.removal;
+  if (!needsTermination(now)) return { ...step, round };
+  const { terminationGracePeriodSeconds = GRACE_SECONDS_DEFAULT, nodeName } = now.spec;
+  const seconds = now.is("Pod") && nodeName ? terminationGracePeriodSeconds : 0;
+  const { generation } = now.metadata;
+  const value = now.with({
+    "metadata.deletionTimestamp": new Date(plan.nowMs + 1000 * seconds),
+    ...(now.is("Namespace")
+      ? { "status.phase": "Terminating" }
+      : { "metadata.deletionGracePeriodSeconds": seconds }),
+    ...(generation && { "metadata.generation": Number(generation) + 1 }),
+  });
+  return { ...step, round, before: { value, lease: 0n }, reason: "Kubernetes completes it" };
+}
+
+function hasOtherContents(name: string, now: StoredObject, { contents, steps }: Plan): boolean {
+  const isOther = (key: string): boolean => {
+    const step = steps.get(key);
+    // A definition is deleted directly, so none of its resources may be left terminating.
+    if (!now.is("Namespace"))
+      return step?.action !== "delete" || (step.now !== undefined && needsTermination(step.now));
+    const { namespace, type = "" } = locate(key) ?? {};
+    const isDerived = ROUTINE_KEYS.test(key) || isAutomatic(key) || DERIVED_TYPES.includes(type);
+    return namespace === now.metadata.name && step?.action !== "delete" && !isDerived;
+  };
+  return contentPrefixes(name, now).some((prefix) => contents.get(prefix)?.some(isOther) ?? true);
+}
+
+function deleteCommand(name: string, { kind, apiVersion }: StoredObject): string {
+  const { namespace = "", name: label = "" } = locate(name) ?? {};
+  const type = [kind.toLowerCase(), ...apiVersion.split("/").slice(0, -1)].join(".");
+  const words = [
+    "kubectl",
+    "delete",
+    type,
+    label,
+    ...(namespace && kind !== "Namespace" ? ["-n", namespace] : []),
+  ];
+  return `\`${words.map(shellWord).join(" ")}\``;
+}
+
+/** A direct write bypasses the allocators. */
+function addressesOf({
+  spec: { clusterIPs = [], ports = [], healthCheckNodePort },
+}: StoredObject): string[] {
+  const nodePorts = [...ports.map(({ nodePort }) => nodePort), healthCheckNodePort];
+  return [
+    ...clusterIPs.filter((address) => address !== "None").map((address) => `address ${address}`),
+    ...nodePorts.flatMap((port) => (port ? `node port ${port}` : [])),
+  ];
+}
+
+/** A Service that the plan deletes directly gives up its addresses. */
+function takenAddresses(
+  steps: readonly Step[],
+  services: Surroundings["services"],
+): Map<string, string> {
+  const isFreed = ({ action, now }: Step) =>
+    action === "delete" && now !== undefined && !needsTermination(now);
+  const freed = new Set(steps.filter(isFreed).map(({ name }) => name));
+  const kept = [...services].filter(([name]) => !freed.has(name));
+  return new Map(
+    kept.flatMap(([name, service]) => addressesOf(service).map((address) => [address, name])),
+  );
+}
+
+/** The garbage collector would delete an object again whose owner does not come back. */
+function withoutOrphans(
+  steps: readonly Step[],
+  objects: ReadonlyMap<string, StoredObject>,
+): Step[] {
+  const blocked = new Set<string>();
+  const results = new Map<Step, Step>();
+  for (const step of steps.toSorted((a, b) => (a.round ?? 0) - (b.round ?? 0))) {
+    const object = objects.get(step.name);
+    if (object === undefined || step.now?.metadata.uid === object.metadata.uid) continue;
+    const isOrphan =
+      isWrite(step) && object.owners.length > 0 && object.owners.every((uid) => blocked.has(uid));
+    if (isOrphan)
+      results.set(step, { ...step, action: "skip", reason: "its owner does not come back" });
+    if (isOrphan || !isWrite(step)) blocked.add(object.metadata.uid);
+  }
+  return steps.map((step) => results.get(step) ?? step);
+}

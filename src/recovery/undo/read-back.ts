@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Controllers can take a write back, so an undo of objects checks its result.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { KVService } from "../../api/gen/etcdserverpb.ts";
+import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { bytesOf } from "../../base/binary-string.ts";
+import { copyBytes } from "../../base/bytes.ts";
+import { differingFields } from "../../kubernetes/revert-fields.ts";
+import { isOpaqueObject, StoredObject } from "../../kubernetes/stored-object.ts";
+import { isWrite, type Step } from "./undo-plan.ts";
+import { type Cluster, callOptions } from "./undo-request.ts";
+
+/** The time that controllers get to react. */
+const SETTLE_MS = 2000;
+const READERS = 16;
+
+/** The present pairs of some keys, which are binary strings. */
+export async function readKeys(
+  cluster: Cluster,
+  names: Iterable<string>,
+): Promise<Map<string, KeyValue>> {
+  const [queue, pairs] = [[...names].values(), new Map<string, KeyValue>()];
+  const reader = async (): Promise<void> => {
+    for (const name of queue) {
+      const options = { ...callOptions(cluster), repeatable: true };
+      const {
+        kvs: [kv],
+      } = await cluster.client.call(KVService.range, { key: bytesOf(name) }, options);
+      if (kv !== undefined) pairs.set(name, { ...kv, value: copyBytes(kv.value) });
+    }
+  };
+  await Promise.all(Array.from({ length: READERS }, reader));
+  return pairs;
+}
+
+/** The written objects that have not stayed, each with what has become of it. */
+export async function readBack(
+  cluster: Cluster,
+  written: readonly Step[],
+): Promise<[Step, string][]> {
+  const isObject = ({ name, before, now }: Step): boolean =>
+    now !== undefined ||
+    (before !== undefined &&
+      (isOpaqueObject(name, before.value) || !!StoredObject.of(name, before.value)));
+  const steps = written.filter((step) => isWrite(step) && !step.isDerived && isObject(step));
+  if (steps.length === 0) return [];
+  await sleep(SETTLE_MS);
+  const pairs = await readKeys(
+    cluster,
+    steps.map(({ name }) => name),
+  );
+  return steps.flatMap((step) => {
+    const fate = fateOf(step, pairs.get(step.name));
+    return fate === undefined ? [] : [[step, fate] as [Step, string]];
+  });
+}
+
+function fateOf(step: Step, kv: KeyValue | undefined): string | undefined {
+  const [wanted, found] = [step.before, kv].map((each) => StoredObject.of(step.name, each?.value));
+  const isGone = kv === undefined || found?.isTerminating === true;
+  if (step.action === "delete") return isGone ? undefined : "it has been created again";
+  if (isGone) return "it has been deleted again";
+  if (wanted === undefined || found === undefined) return undefined;
+  if (wanted.metadata.uid !== found.metadata.uid) return "it has been replaced by a new object";
+  // Controllers may add to it. Only the fields that this undo has changed must stay.
+  const reverted = step.now && !step.isReplaced ? differingFields(step.now.root, wanted.root) : [];
+  const lost = differingFields(wanted.root, found.root).filter((field) => reverted.includes(field));
+  return lost.length === 0 ? undefined : `${lost.join(", ")} has been written again`;
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What the cluster has around the objects of a plan.
+
+import { KVService } from "../../api/gen/etcdserverpb.ts";
+import { rpcErrors } from "../../api/rpc-errors.ts";
+import { binaryString, bytesOf } from "../../base/binary-string.ts";
+import { copyBytes } from "../../base/bytes.ts";
+import { prefixRange } from "../../base/key-range.ts";
+import { isRpcError } from "../../client/index.ts";
+import { locate } from "../../kubernetes/object-key.ts";
+import { StoredObject } from "../../kubernetes/stored-object.ts";
+import { clusterSource } from "../history/cluster-source.ts";
+import { contentPrefixes, namespaceKey, type Surroundings, volumeKey } from "./plan-objects.ts";
+import { isWrite, type Step } from "./undo-plan.ts";
+import { type Cluster, callOptions } from "./undo-request.ts";
+
+/** Reads only what the steps need. What the user may not read stays unknown. */
+export async function readSurroundings(
+  cluster: Cluster,
+  steps: readonly Step[],
+): Promise<Surroundings> {
+  const [probed, listed, serviceLists] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  for (const { name, action, before, now } of steps.filter(isWrite)) {
+    const object = action === "restore" ? StoredObject.of(name, before?.value) : now;
+    const { root = "", namespace = "" } = locate(name) ?? {};
+    if (object === undefined) continue;
+    if (action === "delete") {
+      for (const prefix of contentPrefixes(name, object)) listed.add(prefix);
+      continue;
+    }
+    if (namespace !== "")
+      probed.add(namespaceKey(root, namespace)).add(namespaceKey(root, "default"));
+    if (object.is("Service")) serviceLists.add(`${root}services/specs/`);
+    const volume = volumeKey(root, object);
+    if (volume !== undefined) probed.add(volume);
+  }
+  const found = {
+    absent: new Set<string>(),
+    contents: new Map<string, string[]>(),
+    services: new Map<string, StoredObject>(),
+  };
+  for (const name of probed)
+    if ((await unlessDenied(count(cluster, name))) === 0) found.absent.add(name);
+  for (const prefix of listed) {
+    const pairs = await unlessDenied(list(cluster, prefix, true));
+    if (pairs !== undefined)
+      found.contents.set(
+        prefix,
+        pairs.map(([name]) => name),
+      );
+  }
+  for (const prefix of serviceLists) {
+    for (const [name, value] of (await unlessDenied(list(cluster, prefix, false))) ?? []) {
+      const service = StoredObject.of(name, value);
+      if (service !== undefined) found.services.set(name, service);
+    }
+  }
+  return found;
+}
+
+async function count(cluster: Cluster, name: string): Promise<number> {
+  const options = { ...callOptions(cluster), repeatable: true, isOptional: true };
+  return (
+    await cluster.client.call(KVService.range, { key: bytesOf(name), countOnly: true }, options)
+  ).count;
+}
+
+async function list({ client, patienceMs }: Cluster, prefix: string, namesOnly: boolean) {
+  const range = prefixRange(prefix);
+  const source = await clusterSource({ client, patienceMs, range, revision: 0 });
+  const pairs: [string, Uint8Array][] = [];
+  for await (const kvs of source.pieces(range, namesOnly))
+    for (const { key, value } of kvs) pairs.push([binaryString(key), copyBytes(value)]);
+  return pairs;
+}
+
+function unlessDenied<T>(work: Promise<T>): Promise<T | undefined> {
+  return work.catch((error: unknown) => {
+    if (isRpcError(error, rpcErrors.permissionDenied)) return undefined;
+    throw error;
+  });
+}
