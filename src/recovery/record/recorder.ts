@@ -46,6 +46,8 @@ export class Recorder {
   async run(signal: AbortSignal): Promise<void> {
     const { disk, paths, clock } = this.#options;
     if (Wal.exists(disk, paths.wal)) this.recording = new Recording(this.#options);
+    // The witnesses and the key of a deleted log say nothing about the next one.
+    else disk.removeTree(paths.wal);
     try {
       while (!signal.aborted) {
         const sinceMs = clock.monotonicMs();
