@@ -63,6 +63,7 @@ test.each([
   ["--context prod --user u:v", {}, /--user cannot change it/],
   ["--user u:v", {}, /because --user is set, and nothing else names a cluster/],
   ["", { ETCDCTL_USER: "u:v" }, /because ETCDCTL_USER is set, and nothing else/],
+  ["--discovery-srv=", {}, /because --discovery-srv is set, and nothing else/],
   ["--context=", {}, /invalid context name ""/],
   ["--context ../prod", {}, /invalid context name/],
   ["--context dev", {}, /no context is called dev; the contexts: prod, test/],

@@ -57,7 +57,7 @@ export function applyConnection(
   } else if (hasFiles && path) applyClientFile(call, path, applyVariables);
   else applyVariables(environment);
   if (bypassed === undefined) return context;
-  if (!values.changed("endpoints") && !values.changed("discovery-srv"))
+  if (!values.changed("endpoints") && !values.text("discovery-srv"))
     throw badArguments(
       `${bypassed.text}, and nothing else names a cluster. To use the context, remove that setting; for another cluster, add --endpoints`,
     );
