@@ -177,6 +177,17 @@ export function deletion({ values, positional }: KvWords): Deletion {
   return { request, warning: unconfirmed ? rangeWarning(key, rangeEnd) : "" };
 }
 
+/** @throws {CommandFailure} for a delete that an unset variable or a second key may have widened */
+export function refuseWideDeletion({ values, positional }: KvWords): void {
+  const [key = "", rangeEnd] = positional;
+  if (key === "" && values.bool("prefix"))
+    throw badArguments("the prefix is empty; to delete all keys, use del --from-key ''");
+  if (rangeEnd !== undefined && !values.bool("range"))
+    throw badArguments(
+      `two arguments mean all keys from ${goQuote(key)} up to ${goQuote(rangeEnd)}; to delete that range, add --range. Otherwise delete one key at a time`,
+    );
+}
+
 export const RANGE_WARNING_MS = 2000;
 
 function rangeWarning(key: ByteText, rangeEnd: ByteText): string {

@@ -2,11 +2,10 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
-import { goQuote } from "../../base/go-quote.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { openTimedSession, printAnswer, withClient } from "../../cli/connect.ts";
-import { deletion, RANGE_WARNING_MS } from "../../cli/ctl/kv-requests.ts";
-import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
+import { deletion, RANGE_WARNING_MS, refuseWideDeletion } from "../../cli/ctl/kv-requests.ts";
+import { ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../cli/flags/flag.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 
@@ -37,14 +36,7 @@ async function run(call: Call): Promise<number> {
   if (call.values.ownBool("dry-run")) {
     return (await import("../../cli/keys/del-dry-run.ts")).delDryRun(call, request);
   }
-  const isExact = call.program.isExact === true;
-  const [key = "", rangeEnd = ""] = call.positional;
-  if (!isExact && key === "" && call.values.bool("prefix"))
-    throw badArguments("the prefix is empty; to delete all keys, run: etcdx ctl del --from-key ''");
-  if (warning !== "" && !isExact)
-    throw badArguments(
-      `two arguments mean all keys from ${goQuote(key)} up to ${goQuote(rangeEnd)}; to delete that range, add --range. Otherwise delete one key at a time`,
-    );
+  if (call.program.isExact !== true) refuseWideDeletion(call);
   if (warning !== "") {
     call.terminal.error(warning);
     await delay(RANGE_WARNING_MS);

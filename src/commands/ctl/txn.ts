@@ -8,7 +8,13 @@ import type { Call, Command, Program } from "../../cli/command.ts";
 import { command } from "../../cli/command.ts";
 import { allFlags, findCommand } from "../../cli/command-tree.ts";
 import { openSession, printAnswer, withClient } from "../../cli/connect.ts";
-import { deletion, putRequest, RANGE_WARNING_MS, rangeRequest } from "../../cli/ctl/kv-requests.ts";
+import {
+  deletion,
+  putRequest,
+  RANGE_WARNING_MS,
+  rangeRequest,
+  refuseWideDeletion,
+} from "../../cli/ctl/kv-requests.ts";
 import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../cli/flags/flag.ts";
 import { parseFlags } from "../../cli/flags/flag-parser.ts";
@@ -77,6 +83,7 @@ const operationNames = ["get", "put", "del"];
 class TxnReader {
   readonly #terminal: Terminal;
   readonly #prompts: boolean;
+  readonly #isExact: boolean;
   readonly #lines: LineReader;
   /** The operations as a program without a name, so that usage texts start with the operation. */
   readonly #operations: Program;
@@ -84,6 +91,7 @@ class TxnReader {
   constructor(call: Call, prompts: boolean) {
     this.#terminal = call.terminal;
     this.#prompts = prompts;
+    this.#isExact = call.program.isExact === true;
     this.#lines = new LineReader(call.terminal);
     this.#operations = {
       ...call.program,
@@ -146,6 +154,7 @@ class TxnReader {
         return { requestPut: putRequest(words, () => readRest(this.#terminal)) };
       default: {
         const { request, warning } = deletion(words);
+        if (!this.#isExact) refuseWideDeletion(words);
         if (warning !== "") {
           this.#terminal.error(warning);
           await delay(RANGE_WARNING_MS);

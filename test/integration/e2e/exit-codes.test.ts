@@ -41,6 +41,16 @@ describe("input that would be ignored", () => {
     const { code, stderr } = await ctl([...words, "--endpoints=127.0.0.1:1"]);
     expect([code, stderr]).toEqual([128, expect.stringContaining(text)]);
   });
+
+  test.each([
+    ['del --prefix ""', "del --from-key ''"],
+    ["del a z", "add --range"],
+  ])("so is %s in a transaction", async (line, text) => {
+    const stdin = `\n${line}\n\n\n`;
+    const words = ["txn", "--endpoints=127.0.0.1:1"];
+    const { code, stderr } = await runOwn(ownProgram(ctlProgram, "etcdx ctl"), words, { stdin });
+    expect([code, stderr]).toEqual([128, expect.stringContaining(text)]);
+  });
 });
 
 describe("lock with a program", () => {
