@@ -33,6 +33,13 @@ export function rejectIgnoredInput(command: Command, { values, positional, words
   throw badArguments([problem, command.insteadOfArgument ?? []].flat().join("; "));
 }
 
+/** @throws {CommandFailure} for the words after the last argument, which etcdctl drops */
+export function rejectExtraWords(positional: readonly string[], count: number): void {
+  const stray = positional[count];
+  if (stray !== undefined)
+    throw badArguments(`${goQuote(stray)} is one argument too many; quote a text with spaces`);
+}
+
 /** @throws {CommandFailure} for the name that means the standard output in other programs */
 export function rejectDash(path: string, what: string): void {
   if (path === "-")

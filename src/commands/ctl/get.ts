@@ -6,6 +6,7 @@ import { openTimedSession, printAnswer, withClient } from "../../cli/connect.ts"
 import { rangeRequest } from "../../cli/ctl/kv-requests.ts";
 import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
+import { rejectExtraWords } from "../../cli/flags/ignored-input.ts";
 import { decodeFlag, storedKeyFlags } from "../../cli/flags/key-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { isInteractive } from "../../cli/terminal/interactive.ts";
@@ -54,6 +55,7 @@ export const get = command({
 });
 
 async function run(call: Call): Promise<number> {
+  if (call.program.isExact !== true) rejectExtraWords(call.positional, 2);
   const { values, terminal } = call;
   const request = rangeRequest(call);
   const valueOnly = values.bool("print-value-only");

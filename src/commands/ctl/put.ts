@@ -6,6 +6,7 @@ import { openTimedSession, printAnswer, withClient } from "../../cli/connect.ts"
 import { putRequest } from "../../cli/ctl/kv-requests.ts";
 import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, textFlag } from "../../cli/flags/flag.ts";
+import { rejectExtraWords } from "../../cli/flags/ignored-input.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { isPersonHelped } from "../../cli/terminal/interactive.ts";
 import { readRest } from "../../cli/terminal/line-reader.ts";
@@ -40,6 +41,7 @@ A value that begins with a dash is parsed as a flag, unless "--" comes before it
 });
 
 async function run(call: Call): Promise<number> {
+  if (call.program.isExact !== true) rejectExtraWords(call.positional, 2);
   const request = putRequest(call, () => readValue(call));
   const session = await openTimedSession(call);
   const { deadlineMs } = session;

@@ -18,6 +18,7 @@ import {
 import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../cli/flags/flag.ts";
 import { parseFlags } from "../../cli/flags/flag-parser.ts";
+import { rejectExtraWords } from "../../cli/flags/ignored-input.ts";
 import { invalidInput, parseCompare } from "../../cli/flags/txn-syntax.ts";
 import { splitWords } from "../../cli/flags/words.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
@@ -147,6 +148,7 @@ class TxnReader {
     command: Command,
     words: Parameters<typeof rangeRequest>[0],
   ): Promise<Init<RequestOp>> {
+    if (!this.#isExact) rejectExtraWords(words.positional, 2);
     switch (command.words[0]) {
       case "get":
         return { requestRange: rangeRequest(words) };

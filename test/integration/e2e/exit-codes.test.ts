@@ -35,6 +35,10 @@ describe("input that would be ignored", () => {
     [["diff", "--since", "10m", "ago"], "write --since 10m without"],
     [["diff", "--since", "\x1b[2J"], "\\x1b[2J is no time"],
     [["defrag", "m1"], "takes no argument"],
+    [["put", "k", "hello", "world"], '"world" is one argument too many'],
+    [["get", "a", "b", "c"], "too many"],
+    [["role", "grant-permission", "r", "read", "a", "b", "c"], "too many"],
+    [["role", "revoke-permission", "r", "a", "b", "c"], "too many"],
     [["snapshot", "save", "-"], "standard output"],
     [["get", "a", "--client-config=/dev/zero"], "larger than 8 MiB"],
   ])("%j is a usage error", async (words, text) => {
@@ -45,6 +49,7 @@ describe("input that would be ignored", () => {
   test.each([
     ['del --prefix ""', "del --from-key ''"],
     ["del a z", "add --range"],
+    ["put k hello world", "too many"],
   ])("so is %s in a transaction", async (line, text) => {
     const stdin = `\n${line}\n\n\n`;
     const words = ["txn", "--endpoints=127.0.0.1:1"];

@@ -7,6 +7,7 @@ import { changeAuth } from "../../../cli/ctl/auth-change.ts";
 import { permittedKeys } from "../../../cli/ctl/role.ts";
 import { badArguments } from "../../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../../cli/flags/flag.ts";
+import { rejectExtraWords } from "../../../cli/flags/ignored-input.ts";
 
 export const roleGrantPermission = command({
   words: ["role", "grant-permission"],
@@ -30,6 +31,7 @@ export const roleGrantPermission = command({
 });
 
 async function run(call: Call): Promise<number> {
+  if (call.program.isExact !== true) rejectExtraWords(call.positional, 4);
   const [name = "", type = "", ...keys] = call.positional;
   if (keys.length === 0) {
     throw badArguments(

@@ -7,6 +7,7 @@ import { changeAuth } from "../../../cli/ctl/auth-change.ts";
 import { permittedKeys } from "../../../cli/ctl/role.ts";
 import { badArguments } from "../../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../../cli/flags/flag.ts";
+import { rejectExtraWords } from "../../../cli/flags/ignored-input.ts";
 import { revokedRange } from "../../../cli/print/permissions.ts";
 
 export const roleRevokePermission = command({
@@ -27,6 +28,7 @@ export const roleRevokePermission = command({
 });
 
 async function run(call: Call): Promise<number> {
+  if (call.program.isExact !== true) rejectExtraWords(call.positional, 3);
   const [role = "", ...keys] = call.positional;
   if (keys.length === 0) {
     throw badArguments(
