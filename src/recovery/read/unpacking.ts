@@ -47,5 +47,15 @@ async function zipEntry(file: DiskFile): Promise<AsyncIterable<Uint8Array>> {
     throw new OperatingError(
       "it must contain exactly one file; unpack the snapshot with unzip first",
     );
-  return zip.openReadStreamPromise(only);
+  return checked(await zip.openReadStreamPromise(only), only.crc32);
+}
+
+/** yauzl does not compare an entry's checksum, and a copy of a member's database has no other. */
+async function* checked(chunks: AsyncIterable<Uint8Array>, expected: number) {
+  let crc = 0;
+  for await (const chunk of chunks) {
+    crc = zlib.crc32(chunk, crc);
+    yield chunk;
+  }
+  if (crc !== expected) throw new OperatingError("it does not match its checksum");
 }

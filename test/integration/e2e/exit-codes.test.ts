@@ -210,18 +210,23 @@ describe("a snapshot file", () => {
     writeFileSync(path, pack(Buffer.alloc(1 << 20)));
     expect((await snapshot("status", path)).stderr).toContain("its content is not a snapshot");
   });
+
+  test("in a zip file must match the checksum of that file", async () => {
+    const { path, bytes } = await saved();
+    const database = bytes.subarray(0, -32);
+    const crc = crc32(database);
+    database.write("9", database.indexOf("amount=1000") + "amount=".length);
+    writeFileSync(path, zipped(database, crc));
+    expect(await ctl(["dump", `--snapshot=${path}`])).toMatchObject({ code: 1, stdout: "" });
+  });
 });
 
 /** A zip file with one deflated entry, whose name is "s". */
-function zipped(content: Buffer): Buffer {
+function zipped(content: Buffer, crc = crc32(content)): Buffer {
   const data = deflateRawSync(content);
   const words = (...values: number[]) => Buffer.from(Uint32Array.from(values).buffer);
   const halves = (...values: number[]) => Buffer.from(Uint16Array.from(values).buffer);
-  const facts = [
-    halves(20, 0, 8, 0, 0),
-    words(crc32(content), data.length, content.length),
-    halves(1, 0),
-  ];
+  const facts = [halves(20, 0, 8, 0, 0), words(crc, data.length, content.length), halves(1, 0)];
   const name = Buffer.from("s");
   const local = Buffer.concat([words(0x04034b50), ...facts, name, data]);
   const central = Buffer.concat([
