@@ -7,6 +7,7 @@ import { delimiter, extname, join } from "node:path";
 import { type ByteText, encodeText } from "../base/byte-text.ts";
 import { goQuote } from "../base/go-quote.ts";
 import { errorCode, systemErrorText } from "../base/system-error.ts";
+import { descendantsOf } from "../platform/memory.ts";
 
 /** The time that a command has to end after SIGTERM. */
 const TERMINATION_MS = 5000;
@@ -64,13 +65,29 @@ export async function runCommand(
       env,
     });
     void stopped?.then(() => {
-      child.kill("SIGTERM");
-      setTimeout(() => child.kill("SIGKILL"), TERMINATION_MS).unref();
+      signalAll(child, "SIGTERM");
+      setTimeout(() => signalAll(child, "SIGKILL"), TERMINATION_MS).unref();
     });
     await once(child, "exit");
     return endOf(child);
   } catch (error) {
     return { problem: `fork/exec ${file}: ${startFailure(error)}`, exitCode: undefined };
+  }
+}
+
+/**
+ * The running step of a script must end too. A process group would do that, but would take the command
+ * out of reach of Ctrl-C and of a supervisor.
+ */
+function signalAll(child: ChildProcess, signal: NodeJS.Signals): void {
+  const descendants = descendantsOf(String(child.pid));
+  if (!child.kill(signal)) return;
+  for (const pid of descendants) {
+    try {
+      process.kill(Number(pid), signal);
+    } catch {
+      // It has ended, or belongs to another user.
+    }
   }
 }
 

@@ -69,12 +69,23 @@ describe("lock with a program", () => {
     expect(readFileSync(file, "utf8")).toBe("staging,\n");
   });
 
-  test("terminates it when the lock is lost", async () => {
+  test("terminates it, and the step that it runs, when the lock is lost", async () => {
     const member = await connected();
     const began = join(tempDir(), "began");
-    const program = `require("fs").writeFileSync(process.argv[1], ""); setInterval(() => {}, 1000)`;
+    const program = `const note = (text) => fs.writeFileSync(process.argv[1], text);
+      process.on("SIGTERM", () => process.exit(note("ended"))); note(""); setInterval(() => {}, 1000)`;
     const words = ["lock", `--endpoints=${member.clientUrl}`, "--ttl=3", "job", "--"];
-    const holder = ctl([...words, process.execPath, "-e", program, began]);
+    const holder = ctl([
+      ...words,
+      "/bin/sh",
+      "-c",
+      '"$@"; true',
+      "-",
+      process.execPath,
+      "-e",
+      program,
+      began,
+    ]);
     await vi.waitFor(() => expect(existsSync(began)).toBe(true), PATIENCE);
     const [, lease = ""] = (await member.ctl("lease", "list")).stdout.split("\n");
     await member.ctl("lease", "revoke", lease);
@@ -82,6 +93,7 @@ describe("lock with a program", () => {
       code: 1,
       stderr: expect.stringContaining("was terminated"),
     });
+    await vi.waitFor(() => expect(readFileSync(began, "utf8")).toBe("ended"), PATIENCE);
   });
 });
 
