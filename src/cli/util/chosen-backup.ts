@@ -11,6 +11,7 @@ import {
   conflictError,
   conflictIn,
 } from "../../recovery/read/choose-timeline.ts";
+import { isRecordedTerm } from "../../recovery/read/recorded.ts";
 import type { Target } from "../../recovery/read/target.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import type { FlagValues } from "../flags/flag.ts";
@@ -48,6 +49,7 @@ export async function chosenBackup(
   return { catalog, path: later ? undefined : path, target: later, point };
 }
 
+type Base = ChosenTimeline["bases"][number];
 type Segment = ChosenTimeline["segments"][number];
 
 /** The newest state that the archive has by a point; undefined if that is the backup. */
@@ -58,9 +60,24 @@ function laterPoint(catalog: ChosenTimeline, path: string, point: Target): Targe
       timeline === catalog.timeline && lastIndex > (base?.index ?? 0);
     return [...catalog.segments, ...catalog.snapshots].some(isLater) ? point : undefined;
   }
-  if (base === undefined || base.window.revision <= base.revision) return undefined;
+  if (base === undefined) return undefined;
+  // The replay refuses such a time, and names the revisions on both sides.
+  if (isInGap(catalog, base, point.unixMs)) return point;
+  if (base.window.revision <= base.revision) return undefined;
   const { revision, unixMs } = base.window;
   return unixMs >= point.unixMs ? point : { kind: "revision", revision };
+}
+
+/** Whether the archive breaks off before a time, although the timeline goes on. */
+function isInGap(catalog: ChosenTimeline, { term, window }: Base, unixMs: number): boolean {
+  const isOwn = ({ timeline }: Base | Segment): boolean => timeline === catalog.timeline;
+  const segments = catalog.segments.filter(isOwn);
+  // Without an archive at that time, only the backup can be meant.
+  const hadArchive = isRecordedTerm(term) || segments.some((each) => each.unixMs <= unixMs);
+  const later = [...segments, ...catalog.bases.filter(isOwn)];
+  return (
+    hadArchive && window.unixMs < unixMs && later.some(({ revision }) => revision > window.revision)
+  );
 }
 
 /** The path of the newest backup that was begun by a time. */

@@ -2,7 +2,7 @@
 //
 // Exit code 0 means that a tool did what was asked, at the cluster that was named.
 
-import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { crc32, deflateRawSync, gzipSync, zstdCompressSync } from "node:zlib";
 import { Encrypter, generateX25519Identity, identityToRecipient } from "age-encryption";
@@ -171,6 +171,23 @@ test("a restore from a directory uses its archive, and refuses if a later segmen
   expect([code, existsSync(dataDir)]).toEqual([1, false]);
   expect(stderr).toContain(`use --to ${first}`);
   expect(await (await restored(from, "--force")).values("k")).toBe("k=1");
+});
+
+test("a restore refuses a time in a gap of the archive", async () => {
+  const member = await archivedMember();
+  const first = await member.etcd.put("k", "1");
+  await member.archived(first);
+  await member.archived(await member.etcd.put("k", "2"));
+  const time = await timeBetweenWrites();
+  await member.archived(await member.etcd.put("k", "3"));
+  const copy = join(tempDir(), "copy");
+  cpSync(member.directory, copy, {
+    recursive: true,
+    filter: (path) => !/-3-[0-9a-f]+\.seg$/.test(path),
+  });
+  const words = [`--from=${copy}`, `--at=${time}`, `--data-dir=${join(tempDir(), "new")}`];
+  const { code, stderr } = await snapshot("restore", ...words);
+  expect([code, stderr]).toEqual([1, expect.stringContaining(`revision ${first} `)]);
 });
 
 describe("a snapshot file", () => {
