@@ -64,6 +64,8 @@ test.each([
   ["--user u:v", {}, /because --user is set, and nothing else names a cluster/],
   ["", { ETCDCTL_USER: "u:v" }, /because ETCDCTL_USER is set, and nothing else/],
   ["--discovery-srv=", {}, /because --discovery-srv is set, and nothing else/],
+  ["", { ETCDCTL_CONTEXT: "" }, /ETCDCTL_CONTEXT is empty/],
+  ["", { ETCDCTL_CLIENT_CONFIG: "" }, /ETCDCTL_CLIENT_CONFIG is empty/],
   ["--context=", {}, /invalid context name ""/],
   ["--context ../prod", {}, /invalid context name/],
   ["--context dev", {}, /no context is called dev; the contexts: prod, test/],

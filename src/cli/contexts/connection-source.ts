@@ -109,6 +109,10 @@ function chooseContext({ values, environment }: Call, mayUseCurrent: boolean): C
     throw badArguments(`${both}: unset one of them, or choose with --context`);
   }
   if (named && !isOnCommandLine) return { context: named };
+  // An unset shell variable must not select the current context, or the default endpoint.
+  const empty = [CONTEXT, CLIENT_CONFIG].map(variableName).find((name) => environment[name] === "");
+  if (empty !== undefined && variable === undefined && !isOnCommandLine)
+    throw badArguments(`${empty} is empty; give it a value, or unset it`);
   const store = new ContextStore(environment);
   // A damaged file of the current context must not hinder a command that names its cluster.
   const context = named || (isOnCommandLine ? store.currentIfIntact() : store.current());
