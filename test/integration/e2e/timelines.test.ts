@@ -120,7 +120,7 @@ test("an empty cluster with the same ID and a higher revision is not taken for t
   const uploaded = tempDir();
   const command = `--backup-command=cp "$BACKUP" ${uploaded}/"$BACKUP_NAME"`;
   for (const values of [["old"], ["empty 1", "empty 2"]]) {
-    const { etcd, directory, archived, stop } = await archivedMember(command);
+    const { etcd, directory, archived, stop } = await archivedMember(command, "--rejoin=false");
     for (const value of values) await archived(await etcd.put("k", value));
     await vi.waitFor(async () => {
       expect(globSync("archive/.pending/*", { cwd: directory })).toEqual([]);
