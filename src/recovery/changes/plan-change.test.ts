@@ -6,7 +6,7 @@ import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { bytesOf } from "../../base/binary-string.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
 import { deployment, type Sample } from "../../kubernetes/testing/sample-objects.ts";
-import { planObjects } from "../undo/plan-objects.ts";
+import { planObjects, type Surroundings } from "../undo/plan-objects.ts";
 import { isWrite } from "../undo/undo-plan.ts";
 import type { Change } from "./change.ts";
 import { Grouper } from "./grouper.ts";
@@ -14,7 +14,12 @@ import { planChange } from "./plan-change.ts";
 import { whatOf } from "./summary.ts";
 
 const RULES = { dropsExpiredLeases: false, includesLocks: false };
-const AROUND = { absent: new Set<string>(), contents: new Map(), services: new Map() };
+const AROUND: Surroundings = {
+  absent: new Set(),
+  contents: new Map(),
+  ownerless: new Set(),
+  services: new Map(),
+};
 
 /** A store whose writes are grouped. */
 class Store {
@@ -49,19 +54,21 @@ class Store {
     this.#grouper.add(writes.filter(({ before, after }) => before ?? after));
   }
 
-  plan(change = this.changes.at(-1)) {
+  plan(change = this.changes.at(-1), around: Partial<Surroundings> = {}) {
     const facts = {
       touches: change?.touches ?? new Map(),
       present: this.present,
       expiredLeases: new Set<bigint>(),
     };
-    return planObjects(planChange(RULES, facts), AROUND, this.timeMs);
+    return planObjects(planChange(RULES, facts), { ...AROUND, ...around }, this.timeMs);
   }
 }
 
 const keyOf = (name: string): string => `/registry/deployments/shop/${name}`;
 const object = (uid: string, more: Partial<Sample> = {}) =>
   deployment({ uid, generation: 1, fields: {}, ...more });
+const jsonObject = (apiVersion: string, kind: string, name: string, more: object = {}) =>
+  Buffer.from(JSON.stringify({ apiVersion, kind, metadata: { name, uid: name }, ...more }));
 
 test("a plan reverts each key that no later write has touched, loses no later value, and can be repeated", () => {
   const keys = ["/a/1", "/a/2", "/a/3", "/a/4", "/a/5"];
@@ -146,5 +153,15 @@ test("an object that someone has created again is a conflict", () => {
   store.write({ [keyOf("a")]: object("new") });
   expect(store.plan(store.changes[1])).toMatchObject([
     { action: "conflict", lack: expect.stringContaining("created again at revision 4") },
+  ]);
+});
+
+test("a created Namespace stays if it has a pod that no controller owns", () => {
+  const [store, pod] = [new Store(), "/registry/pods/shop/mine"];
+  store.write({ "/registry/namespaces/shop": jsonObject("v1", "Namespace", "shop") });
+  const contents = new Map([["/registry/", [pod]]]);
+  expect(store.plan(undefined, { contents })).toMatchObject([{ action: "delete" }]);
+  expect(store.plan(undefined, { contents, ownerless: new Set([pod]) })).toMatchObject([
+    { action: "conflict" },
   ]);
 });

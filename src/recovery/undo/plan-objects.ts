@@ -21,8 +21,9 @@ import { isWrite, type Step } from "./undo-plan.ts";
 const ROUND = { container: 0, object: 1, opaque: 100, address: 101, removal: 102, namespace: 103 };
 const OWNERS_MAX = 20;
 const GRACE_SECONDS_DEFAULT = 30;
-/** Controllers derive these from other objects. */
-const DERIVED_TYPES = ["pods", "replicasets", "controllerrevisions", "endpoints", "endpointslices"];
+/** Controllers derive these from their owners, but people can create them too. */
+const OWNED_TYPES = ["pods", "replicasets", "controllerrevisions", "endpointslices"];
+const DERIVED_TYPES = [...OWNED_TYPES, "endpoints"];
 
 /** Keys are binary strings. */
 export interface Surroundings {
@@ -30,6 +31,8 @@ export interface Surroundings {
   readonly absent: ReadonlySet<string>;
   /** The keys under each of `contentPrefixes` that could be read. */
   readonly contents: ReadonlyMap<string, readonly string[]>;
+  /** The keys under `ownedPrefixes` that no controller owns. */
+  readonly ownerless: ReadonlySet<string>;
   readonly services: ReadonlyMap<string, StoredObject>;
 }
 
@@ -47,6 +50,12 @@ export function contentPrefixes(name: string, object: StoredObject): readonly st
   return object.is("Namespace")
     ? rootsWith(locate(name)?.root ?? "")
     : [contentPrefix(name) ?? []].flat();
+}
+
+/** Where a Namespace has the objects that are usually derived from others. */
+export function ownedPrefixes(name: string, object: StoredObject): string[] {
+  const { root = "", namespace = "" } = locate(name) ?? {};
+  return object.is("Namespace") ? OWNED_TYPES.map((type) => `${root}${type}/${namespace}/`) : [];
 }
 
 /** Completes the steps that write objects, and leaves the others as they are. */
@@ -188,14 +197,18 @@ function removal(step: Step, now: StoredObject, plan: Plan): Step {
   return { ...step, round, before: { value, lease: 0n }, reason: "Kubernetes completes it" };
 }
 
-function hasOtherContents(name: string, now: StoredObject, { contents, steps }: Plan): boolean {
+function hasOtherContents(name: string, now: StoredObject, plan: Plan): boolean {
+  const { contents, ownerless, steps } = plan;
   const isOther = (key: string): boolean => {
     const step = steps.get(key);
     // A definition is deleted directly, so none of its resources may be left terminating.
     if (!now.is("Namespace"))
       return step?.action !== "delete" || (step.now !== undefined && needsTermination(step.now));
     const { namespace, type = "" } = locate(key) ?? {};
-    const isDerived = ROUTINE_KEYS.test(key) || isAutomatic(key) || DERIVED_TYPES.includes(type);
+    const isDerived =
+      ROUTINE_KEYS.test(key) ||
+      isAutomatic(key) ||
+      (DERIVED_TYPES.includes(type) && !ownerless.has(key));
     return namespace === now.metadata.name && step?.action !== "delete" && !isDerived;
   };
   return contentPrefixes(name, now).some((prefix) => contents.get(prefix)?.some(isOther) ?? true);

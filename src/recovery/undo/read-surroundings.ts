@@ -11,7 +11,13 @@ import { isRpcError } from "../../client/index.ts";
 import { locate } from "../../kubernetes/object-key.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
 import { clusterSource } from "../history/cluster-source.ts";
-import { contentPrefixes, namespaceKey, type Surroundings, volumeKey } from "./plan-objects.ts";
+import {
+  contentPrefixes,
+  namespaceKey,
+  ownedPrefixes,
+  type Surroundings,
+  volumeKey,
+} from "./plan-objects.ts";
 import { isWrite, type Step } from "./undo-plan.ts";
 import { type Cluster, callOptions } from "./undo-request.ts";
 
@@ -21,12 +27,14 @@ export async function readSurroundings(
   steps: readonly Step[],
 ): Promise<Surroundings> {
   const [probed, listed, serviceLists] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const owned: string[] = [];
   for (const { name, action, before, now } of steps.filter(isWrite)) {
     const object = action === "restore" ? StoredObject.of(name, before?.value) : now;
     const { root = "", namespace = "" } = locate(name) ?? {};
     if (object === undefined) continue;
     if (action === "delete") {
       for (const prefix of contentPrefixes(name, object)) listed.add(prefix);
+      owned.push(...ownedPrefixes(name, object));
       continue;
     }
     if (namespace !== "")
@@ -38,6 +46,7 @@ export async function readSurroundings(
   const found = {
     absent: new Set<string>(),
     contents: new Map<string, string[]>(),
+    ownerless: await ownerlessUnder(cluster, owned),
     services: new Map<string, StoredObject>(),
   };
   for (const name of probed)
@@ -57,6 +66,14 @@ export async function readSurroundings(
     }
   }
   return found;
+}
+
+async function ownerlessUnder(cluster: Cluster, prefixes: readonly string[]): Promise<Set<string>> {
+  const names = new Set<string>();
+  for (const prefix of prefixes)
+    for (const [name, value] of (await unlessDenied(list(cluster, prefix, false))) ?? [])
+      if (!StoredObject.of(name, value)?.isControlled) names.add(name);
+  return names;
 }
 
 async function count(cluster: Cluster, name: string): Promise<number> {
