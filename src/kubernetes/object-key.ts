@@ -60,6 +60,13 @@ export function contentPrefix(key: string): string | undefined {
   return group && `${root}${group}/${plural}/`;
 }
 
+/** The key of the definition of a custom resource; undefined for a built-in object. */
+export function definitionKey(key: string): string | undefined {
+  const [, root, group = "", plural] = /^(\/[^/]+\/)([^/.]+\.[^/]+)\/([^/]+)\//.exec(key) ?? [];
+  if (root === undefined || /^api(extensions|registration)\.k8s\.io$/.test(group)) return undefined;
+  return `${root}apiextensions.k8s.io/customresourcedefinitions/${plural}.${group}`;
+}
+
 /** Whether the control plane creates this key in each namespace, without a record of its author. */
 export function isAutomatic(key: string): boolean {
   return /^\/[^/]+\/(serviceaccounts\/[^/]+\/default|configmaps\/[^/]+\/kube-root-ca\.crt)$/.test(

@@ -165,3 +165,14 @@ test("a created Namespace stays if it has a pod that no controller owns", () => 
     { action: "conflict" },
   ]);
 });
+
+test("a custom resource whose definition is gone comes back with a lack", () => {
+  const [store, key] = [new Store(), "/registry/a.io/foos/shop/f"];
+  const definition = "/registry/apiextensions.k8s.io/customresourcedefinitions/foos.a.io";
+  store.write({ [key]: jsonObject("a.io/v1", "Foo", "f") });
+  store.write({ [key]: undefined });
+  expect(store.plan()[0]?.lack).toBeUndefined();
+  expect(store.plan(undefined, { absent: new Set([definition]) })).toMatchObject([
+    { action: "restore", lack: expect.stringContaining(definition) },
+  ]);
+});

@@ -8,6 +8,7 @@ import { shellWord } from "../../base/shell-word.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import {
   contentPrefix,
+  definitionKey,
   isAutomatic,
   locate,
   needsItsService,
@@ -27,7 +28,7 @@ const DERIVED_TYPES = [...OWNED_TYPES, "endpoints"];
 
 /** Keys are binary strings. */
 export interface Surroundings {
-  /** The Namespaces and volumes that the plan refers to, and that do not exist. */
+  /** The Namespaces, definitions and volumes that the plan refers to, and that do not exist. */
   readonly absent: ReadonlySet<string>;
   /** The keys under each of `contentPrefixes` that could be read. */
   readonly contents: ReadonlyMap<string, readonly string[]>;
@@ -128,7 +129,7 @@ function restoration(step: Step, object: StoredObject, plan: Plan): Step {
   for (const address of addresses) plan.taken.set(address, name);
   // A kubelet does not start a pod again that it has begun to stop.
   const isReplaced = isOther || (now?.isTerminating === true && object.is("Pod"));
-  const lack = lostData(step, object, plan);
+  const lack = lostData(step, object, plan) ?? lostDefinition(step, plan);
   const isDerived = step.isDerived ?? (object.isControlled || isAutomatic(name));
   return {
     ...step,
@@ -165,6 +166,15 @@ function lostData(
   const volume = volumeKey(locate(name)?.root ?? "", object);
   return volume !== undefined && absent.has(volume) && !isWrite(steps.get(volume))
     ? `the volume of ${shown(name)} has been deleted, and etcd cannot bring its data back`
+    : undefined;
+}
+
+/** Without a default namespace, the keys are not those of a cluster. */
+function lostDefinition({ name }: Step, { absent, steps }: Plan): string | undefined {
+  const definition = definitionKey(name) ?? "";
+  const isCluster = !absent.has(namespaceKey(locate(name)?.root ?? "", "default"));
+  return isCluster && absent.has(definition) && !isWrite(steps.get(definition))
+    ? `Kubernetes does not serve ${shown(name)} until you bring back ${shown(definition)}`
     : undefined;
 }
 

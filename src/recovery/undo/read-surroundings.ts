@@ -8,7 +8,7 @@ import { binaryString, bytesOf } from "../../base/binary-string.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import { prefixRange } from "../../base/key-range.ts";
 import { isRpcError } from "../../client/index.ts";
-import { locate } from "../../kubernetes/object-key.ts";
+import { definitionKey, locate } from "../../kubernetes/object-key.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
 import { clusterSource } from "../history/cluster-source.ts";
 import {
@@ -39,6 +39,8 @@ export async function readSurroundings(
     }
     if (namespace !== "")
       probed.add(namespaceKey(root, namespace)).add(namespaceKey(root, "default"));
+    const definition = definitionKey(name);
+    if (definition !== undefined) probed.add(definition).add(namespaceKey(root, "default"));
     if (object.is("Service")) serviceLists.add(`${root}services/specs/`);
     const volume = volumeKey(root, object);
     if (volume !== undefined) probed.add(volume);
