@@ -18,6 +18,8 @@ interface Container {
 
 /** The spec of a workload, whose pod template may be inside that of a Job. */
 interface Workload extends PodSpec {
+  readonly minReadySeconds?: number;
+  readonly progressDeadlineSeconds?: number;
   readonly template?: { readonly spec?: PodSpec };
   readonly jobTemplate?: { readonly spec?: Workload };
   readonly volumeClaimTemplates?: readonly { readonly metadata?: { readonly name?: string } }[];
@@ -34,6 +36,9 @@ export function invalidity(next: StoredObject | undefined, now: StoredObject): s
     return "it has been made immutable since";
   if (next.value[0] === 0x7b) return undefined;
   const spec = next.spec as Workload;
+  const { minReadySeconds = 0, progressDeadlineSeconds = Infinity } = spec;
+  if (progressDeadlineSeconds <= minReadySeconds)
+    return "its progressDeadlineSeconds would not exceed its minReadySeconds";
   const pod = (spec.jobTemplate?.spec ?? spec).template?.spec;
   if (pod === undefined) return undefined;
   if (!pod.containers?.length) return "it would have no container";

@@ -11,6 +11,8 @@ export interface Sample {
   readonly fields: Readonly<Record<string, number | undefined>>;
   readonly owner?: string;
   readonly finalizer?: string;
+  readonly minReadySeconds?: number;
+  readonly progressDeadlineSeconds?: number;
 }
 
 type Field = readonly [number, string | number | Uint8Array | undefined];
@@ -43,7 +45,19 @@ export function deployment(sample: Sample): Uint8Array {
     [14, sample.finalizer],
   );
   const template = message([2, message([2, message([1, "c"], [2, image])])]);
-  const object = message([1, metadata], [2, message([1, replicas], [3, template], [99, future])]);
+  const object = message(
+    [1, metadata],
+    [
+      2,
+      message(
+        [1, replicas],
+        [3, template],
+        [5, sample.minReadySeconds],
+        [9, sample.progressDeadlineSeconds],
+        [99, future],
+      ),
+    ],
+  );
   const envelope = message([1, message([1, "apps/v1"], [2, "Deployment"])], [2, object]);
   return Buffer.concat([Buffer.from("k8s\0"), envelope]);
 }

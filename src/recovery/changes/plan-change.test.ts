@@ -176,3 +176,16 @@ test("a custom resource whose definition is gone comes back with a lack", () => 
     { action: "restore", lack: expect.stringContaining(definition) },
   ]);
 });
+
+test("a deadline does not return below a later minReadySeconds", () => {
+  const store = new Store();
+  for (const [minReadySeconds, progressDeadlineSeconds] of [
+    [0, 600],
+    [0, 2000],
+    [1000, 2000],
+  ] as const)
+    store.write({ [keyOf("a")]: object("u", { minReadySeconds, progressDeadlineSeconds }) });
+  expect(store.plan(store.changes[1])).toMatchObject([
+    { action: "conflict", reason: expect.stringContaining("minReadySeconds") },
+  ]);
+});
