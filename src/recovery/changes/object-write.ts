@@ -27,7 +27,7 @@ export const UNKNOWN = "(unknown)";
 export const DIRECT = "(direct)";
 export const HELM = "helm";
 
-const HELM_RELEASE = /^sh\.helm\.release\.v1\./;
+export const HELM_RELEASE = /^sh\.helm\.release\.v1\./;
 /** An object that appears this long after its creation time has been written directly. */
 const CREATION_MS_MAX = 60_000;
 

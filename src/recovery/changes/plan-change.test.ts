@@ -189,3 +189,23 @@ test("a deadline does not return below a later minReadySeconds", () => {
     { action: "conflict", reason: expect.stringContaining("minReadySeconds") },
   ]);
 });
+
+test("the records of a release stay as they are if Helm has run again", () => {
+  const store = new Store();
+  const record = (version: number, status: string, pauseMs?: number) => {
+    const name = `sh.helm.release.v1.r.v${version}`;
+    const value = jsonObject("v1", "Secret", name, { data: { release: status } });
+    store.write({ [`/registry/secrets/shop/${name}`]: value }, pauseMs);
+  };
+  const upgrade = (version: number) => {
+    record(version, "pending");
+    record(version - 1, "superseded", 1);
+    record(version, "deployed", 1);
+  };
+  const actions = () => store.plan(store.changes[1]).map(({ action }) => action);
+  record(1, "deployed");
+  upgrade(2);
+  expect(actions()).toEqual(["restore", "delete"]);
+  upgrade(3);
+  expect(actions()).toEqual(["conflict", "conflict"]);
+});

@@ -7,7 +7,7 @@ import { bytesOf } from "../../base/binary-string.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import { printable } from "../../base/terminal-text.ts";
 import { invalidity } from "../../kubernetes/invalidity.ts";
-import { isAutomatic } from "../../kubernetes/object-key.ts";
+import { isAutomatic, locate } from "../../kubernetes/object-key.ts";
 import { revertFields } from "../../kubernetes/revert-fields.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
 import { conflict } from "../undo/plan-objects.ts";
@@ -15,6 +15,7 @@ import { isLockKey } from "../undo/restore-key.ts";
 import { isWrite, LEASE_EXPIRED, LOCK, type Step } from "../undo/undo-plan.ts";
 import type { UndoRequest } from "../undo/undo-request.ts";
 import type { Touch } from "./change.ts";
+import { HELM_RELEASE } from "./object-write.ts";
 
 /** The fields that a step names. */
 const NAMED_MAX = 3;
@@ -30,7 +31,7 @@ type Rules = Pick<UndoRequest, "dropsExpiredLeases" | "includesLocks">;
 
 /** In key order. A key that is as it was before the change has no step. */
 export function planChange(rules: Rules, { touches, present, expiredLeases }: ChangeFacts): Step[] {
-  return [...touches]
+  const steps = [...touches]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([name, touch]) => {
       const now = present.get(name);
@@ -44,6 +45,21 @@ export function planChange(rules: Rules, { touches, present, expiredLeases }: Ch
         ? { ...step, before: { ...step.before, lease: 0n } }
         : ({ ...step, action: "skip", reason: LEASE_EXPIRED } as const);
     });
+  return withWholeReleases(steps);
+}
+
+/** The records of a Helm release are reverted together, or else two of them would be `deployed`. */
+function withWholeReleases(steps: readonly Step[]): Step[] {
+  const releaseOf = ({ name }: Step) =>
+    HELM_RELEASE.test(locate(name)?.name ?? "") ? name.replace(/\.v\d+$/, "") : undefined;
+  const blocked = new Set(
+    steps.flatMap((step) => (step.action === "conflict" && releaseOf(step)) || []),
+  );
+  return steps.map((step) =>
+    isWrite(step) && blocked.has(releaseOf(step) ?? "")
+      ? conflict(step, "Helm has run again since; correct the release with helm upgrade")
+      : step,
+  );
 }
 
 function stepOf(name: string, touch: Touch, kv: KeyValue | undefined): Step | undefined {
