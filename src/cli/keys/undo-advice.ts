@@ -38,10 +38,34 @@ export function lacksOf(
   steps: readonly Step[],
 ): string[] {
   return [
-    // With --until, the user has said which deletes were intended.
-    ...(query.until === undefined ? laterDeletes(query, history, steps) : []),
+    ...(isOnlyPuts(history, steps) ? [] : laterDeletes(query, history, steps)),
     ...steps.filter(keepsMistake).map((step) => keptMistake(query, history, step)),
   ];
+}
+
+/** What may be a part of the mistake, such as the second half of a rename. */
+export function noticesOf(
+  query: UndoQuery,
+  history: PrefixHistory,
+  steps: readonly Step[],
+): string[] {
+  return isOnlyPuts(history, steps) ? laterDeletes(query, history, steps) : [];
+}
+
+/** A mistake that has deleted nothing so far is no series of deletes. The put of a lease is no mistake. */
+export function isOnlyPuts(
+  { changes }: Pick<PrefixHistory, "changes">,
+  steps: readonly Step[],
+): boolean {
+  const putKeys = steps.filter(
+    ({ name, mistakeRevision, now }) =>
+      mistakeRevision > 0 && !now?.isTerminating && !ROUTINE_KEYS.test(name),
+  );
+  const mistakenKeys = [...changes.keys.values()].filter(
+    ({ first, revision, isSelected }) =>
+      isSelected && (first?.revision ?? revision) <= changes.untilRevision,
+  );
+  return putKeys.length > 0 && putKeys.length === mistakenKeys.length;
 }
 
 /** Leases and events of Kubernetes are written all the time, and need no undo. */
@@ -78,15 +102,8 @@ function laterDeletes(
   const count = steps.filter(
     ({ name, staysDeleted }) => staysDeleted && !ROUTINE_KEYS.test(name),
   ).length;
-  // A mistake that has deleted nothing so far is no such series.
-  const putKeys = steps.filter(
-    ({ mistakeRevision, now }) => mistakeRevision > 0 && !now?.isTerminating,
-  );
-  const mistakenKeys = [...changes.keys.values()].filter(
-    ({ first, revision, isSelected }) =>
-      isSelected && (first?.revision ?? revision) <= changes.untilRevision,
-  );
-  if (count === 0 || (putKeys.length > 0 && putKeys.length === mistakenKeys.length)) return [];
+  // With --until, the user has said which deletes were intended.
+  if (count === 0 || query.until !== undefined) return [];
   return [
     `this undo does not bring back ${counted(count, "key")} that later revisions have deleted. If those deletes were ` +
       `intended, add --until ${changes.untilRevision}. To bring back every deleted key, run: ` +

@@ -16,7 +16,7 @@ import { archiveReader } from "./open-archive.ts";
 import { historyOf } from "./open-history.ts";
 import { Records } from "./records.ts";
 import { runPlan, totals } from "./run-plan.ts";
-import { doubtsOf, lacksOf } from "./undo-advice.ts";
+import { doubtsOf, lacksOf, noticesOf } from "./undo-advice.ts";
 import { relatedCommand, type UndoQuery, undoCommand, wantedUndo } from "./undo-query.ts";
 
 /** `undo --prefix`: previews, asks, and then writes each key if it has not changed since. */
@@ -41,6 +41,7 @@ export async function undoPrefix(call: Call, prefix: string): Promise<number> {
       },
       planUndo(query, facts),
     );
+    for (const text of noticesOf(query, facts, steps)) call.reporter.notice(text);
     for (const text of lacksOf(query, facts, steps)) call.reporter.lack(text);
   }).finally(() => records.flush());
   return ExitCode.success;
