@@ -4,6 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { accessSync, constants, statSync } from "node:fs";
 import { delimiter, extname, join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { type ByteText, encodeText } from "../base/byte-text.ts";
 import { goQuote } from "../base/go-quote.ts";
 import { errorCode, systemErrorText } from "../base/system-error.ts";
@@ -11,6 +12,7 @@ import { descendantsOf } from "../platform/memory.ts";
 
 /** The time that a command has to end after SIGTERM. */
 const TERMINATION_MS = 5000;
+const POLL_MS = 50;
 
 // Go's names for them.
 const signalTexts: Readonly<Partial<Record<NodeJS.Signals, string>>> = {
@@ -64,11 +66,12 @@ export async function runCommand(
       stdio: ["ignore", "inherit", "inherit"],
       env,
     });
+    let termination: Promise<void> | undefined;
     void stopped?.then(() => {
-      signalAll(child, "SIGTERM");
-      setTimeout(() => signalAll(child, "SIGKILL"), TERMINATION_MS).unref();
+      termination = terminate(child);
     });
     await once(child, "exit");
+    await termination;
     return endOf(child);
   } catch (error) {
     return { problem: `fork/exec ${file}: ${startFailure(error)}`, exitCode: undefined };
@@ -79,15 +82,26 @@ export async function runCommand(
  * The running step of a script must end too. A process group would do that, but would take the command
  * out of reach of Ctrl-C and of a supervisor.
  */
-function signalAll(child: ChildProcess, signal: NodeJS.Signals): void {
+async function terminate(child: ChildProcess): Promise<void> {
   const descendants = descendantsOf(String(child.pid));
-  if (!child.kill(signal)) return;
-  for (const pid of descendants) {
-    try {
-      process.kill(Number(pid), signal);
-    } catch {
-      // It has ended, or belongs to another user.
-    }
+  if (!child.kill("SIGTERM")) return;
+  let running = descendants.filter((pid) => signalled(pid, "SIGTERM"));
+  const isRunning = (): boolean => child.exitCode === null && child.signalCode === null;
+  for (let waitedMs = 0; waitedMs < TERMINATION_MS; waitedMs += POLL_MS) {
+    await delay(POLL_MS);
+    running = running.filter((pid) => signalled(pid, 0));
+    if (running.length === 0 && !isRunning()) return;
+  }
+  const parents = [...running, ...(isRunning() ? [String(child.pid)] : [])];
+  for (const pid of [...parents, ...parents.flatMap(descendantsOf)]) signalled(pid, "SIGKILL");
+}
+
+/** False if the process has ended, or belongs to another user. */
+function signalled(pid: string, signal: NodeJS.Signals | 0): boolean {
+  try {
+    return process.kill(Number(pid), signal);
+  } catch {
+    return false;
   }
 }
 

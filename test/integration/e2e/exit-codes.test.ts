@@ -2,11 +2,13 @@
 //
 // Exit code 0 means that a tool did what was asked, at the cluster that was named.
 
+import { once } from "node:events";
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { crc32, deflateRawSync, gzipSync, zstdCompressSync } from "node:zlib";
 import { Encrypter, generateX25519Identity, identityToRecipient } from "age-encryption";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { ownProgram } from "../../../src/cli/own-program.ts";
 import { ctlProgram } from "../../../src/commands/ctl/index.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
@@ -14,7 +16,6 @@ import { runOwn } from "../golden/run-ctl.ts";
 import {
   archivedMember,
   connected,
-  PATIENCE,
   restored,
   snapshot,
   timeBetweenWrites,
@@ -72,8 +73,11 @@ describe("lock with a program", () => {
   test("terminates it, and the step that it runs, when the lock is lost", async () => {
     const member = await connected();
     const began = join(tempDir(), "began");
-    const program = `const note = (text) => fs.writeFileSync(process.argv[1], text);
-      process.on("SIGTERM", () => process.exit(note("ended"))); note(""); setInterval(() => {}, 1000)`;
+    // The step ignores SIGTERM, and its connection shows when it has ended.
+    const program = `process.on("SIGTERM", () => {}); net.connect(process.argv[1])`;
+    const server = createServer().listen(began);
+    onTestFinished(() => void server.close());
+    const connection = once(server, "connection");
     const words = ["lock", `--endpoints=${member.clientUrl}`, "--ttl=3", "job", "--"];
     const holder = ctl([
       ...words,
@@ -86,14 +90,14 @@ describe("lock with a program", () => {
       program,
       began,
     ]);
-    await vi.waitFor(() => expect(existsSync(began)).toBe(true), PATIENCE);
+    const closed = once((await connection)[0].resume(), "close");
     const [, lease = ""] = (await member.ctl("lease", "list")).stdout.split("\n");
     await member.ctl("lease", "revoke", lease);
     expect(await holder).toMatchObject({
       code: 1,
       stderr: expect.stringContaining("was terminated"),
     });
-    await vi.waitFor(() => expect(readFileSync(began, "utf8")).toBe("ended"), PATIENCE);
+    await closed;
   });
 });
 
