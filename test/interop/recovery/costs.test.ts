@@ -187,7 +187,7 @@ test("make-mirror --rev copies from a member that has lost its quorum", async ()
 });
 
 test(
-  "a user who may not save a snapshot is warned of the watch, and etcdx needs neither",
+  "a user who may not save a snapshot must force the watch, and etcdx needs neither",
   LONG,
   async () => {
     for (const server of [ETCD, etcdxCommand()]) {
@@ -204,11 +204,14 @@ test(
         "auth enable",
       ])
         await run(`ctl ${line}`);
-      const { stdout, stderr } = await run("ctl history /app/gone --user=ann:p");
-      expect(stdout).toContain(`revision ${deletedAt}, deleted\n`);
+      const words = "ctl history /app/gone --user=ann:p";
+      if (server === ETCD)
+        expect((await run(words)).stderr).toMatch(
+          /^Error: a watch that starts \d+ revisions back .* root role/,
+        );
+      const { stdout, stderr } = await run(server === ETCD ? `${words} --force` : words);
+      expect(stdout).toContain(`revision ${deletedAt}, deleted`);
       if (server !== ETCD) expect(stderr).toBe("");
-      else
-        expect(stderr).toMatch(/^Warning: this starts a watch \d+ revisions back, .* root role\n$/);
     }
   },
 );
@@ -232,7 +235,7 @@ test(
     ] as const) {
       const proxy = await ProxyProcess.start(server, endpoint, ["--namespace=/app", ...more]);
       onTestFinished(() => proxy.close());
-      const flags = [`--endpoints=${proxy.endpoint}`, "--command-timeout=60s"];
+      const flags = [`--endpoints=${proxy.endpoint}`, "--command-timeout=60s", "--force"];
       const period = [`--since=${deletedAt - 1}`, `--until=${deletedAt}`];
       const { stdout, stderr } = await runEtcdx([
         "ctl",
@@ -243,7 +246,7 @@ test(
         ...flags,
       ]);
       expect(stdout).toContain("deleted  /gone");
-      expect(stderr).toMatch(/^Warning: this starts a watch .* gRPC proxy/m);
+      expect(stderr).toMatch(/a watch that starts .* gRPC proxy/);
     }
   },
 );
