@@ -4,6 +4,7 @@
 
 import { printable } from "../base/terminal-text.ts";
 import { partAt } from "./part.ts";
+import { differingFields } from "./revert-fields.ts";
 import type { StoredObject } from "./stored-object.ts";
 
 interface PodSpec {
@@ -25,8 +26,15 @@ interface Workload extends PodSpec {
   readonly volumeClaimTemplates?: readonly { readonly metadata?: { readonly name?: string } }[];
 }
 
-/** Why the API server would reject an update of `now` to `next`; undefined if no reason is known. */
-export function invalidity(next: StoredObject | undefined, now: StoredObject): string | undefined {
+/**
+ * Why the API server could reject an update of `now` to `next`; undefined if no reason is known.
+ * @param keptFields those that later edits have set
+ */
+export function invalidity(
+  next: StoredObject | undefined,
+  now: StoredObject,
+  keptFields: readonly string[],
+): string | undefined {
   if (next === undefined) return "the merged object cannot be decoded";
   const differs = (name: string) => partAt(next.root, name)?.text !== partAt(now.root, name)?.text;
   if (now.is("PersistentVolumeClaim") && differs("spec"))
@@ -34,7 +42,13 @@ export function invalidity(next: StoredObject | undefined, now: StoredObject): s
   const isSealed = now.decoded["immutable"] === true && next.decoded["immutable"] === true;
   if (isSealed && (differs("data") || differs("binaryData")))
     return "it has been made immutable since";
-  if (next.value[0] === 0x7b) return undefined;
+  if (next.value[0] === 0x7b) {
+    const isContent = (field: string): boolean => !field.startsWith("metadata.");
+    const kept = differingFields(now.root, next.root).some(isContent) && keptFields.find(isContent);
+    return kept
+      ? `a later write has changed ${printable(kept)}, which its schema may tie to the other fields; correct it with kubectl edit`
+      : undefined;
+  }
   const spec = next.spec as Workload;
   const { minReadySeconds = 0, progressDeadlineSeconds = Infinity } = spec;
   if (progressDeadlineSeconds <= minReadySeconds)

@@ -45,6 +45,8 @@ export interface Spec {
   readonly volumeName?: string;
   readonly claimRef?: { readonly uid?: string };
   readonly persistentVolumeReclaimPolicy?: string;
+  readonly replicas?: number;
+  readonly persistentVolumeClaimRetentionPolicy?: { readonly whenScaled?: string };
   readonly renewTime?: string;
 }
 

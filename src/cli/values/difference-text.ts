@@ -20,7 +20,7 @@ export function showsDifferences({ program, terminal, values }: Call): boolean {
 
 /** A change as lines for a terminal, for a command with `viewFlags`. */
 export function differenceText(
-  { values, environment }: Call,
+  { values, environment, terminal }: Call,
   change: ValueChange,
   linesMax = Number.POSITIVE_INFINITY,
 ): string {
@@ -30,7 +30,7 @@ export function differenceText(
   return lines
     .map(({ mark, text }) => {
       const line = `${mark} ${printableLine(text)}`;
-      return `${INDENT}${mark === " " ? line : inColour(COLOURS[mark], line, environment)}\n`;
+      return `${INDENT}${mark === " " || !terminal.outIsTerminal() ? line : inColour(COLOURS[mark], line, environment)}\n`;
     })
     .join("");
 }

@@ -11,7 +11,6 @@ import { continues } from "./continues.ts";
 import {
   DELETE,
   DIRECT,
-  HELM,
   type ObjectWrite,
   objectWrite,
   UNKNOWN,
@@ -28,6 +27,8 @@ const PAUSE_REVISIONS = 200;
 const HELM_MS_MAX = 30 * 60_000;
 /** A key is written by a program once its author has written it this often, each time within this interval. */
 const REPEATS = { count: 4, intervalMs: 30_000, keysMax: 100_000 };
+/** People repeat these too, so their writes are always listed. */
+const BY_HAND = /^(helm$|kubectl)/;
 /** The actions that may still go on. */
 const OPEN_MAX = 64;
 
@@ -116,7 +117,7 @@ export class Grouper {
     }
     if (
       write.action !== "deleted" &&
-      write.author !== HELM &&
+      !BY_HAND.test(write.author) &&
       this.#isRepeated(write, write.author)
     ) {
       this.#routine(write, write);

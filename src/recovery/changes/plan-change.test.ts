@@ -5,7 +5,11 @@ import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { bytesOf } from "../../base/binary-string.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
-import { deployment, type Sample } from "../../kubernetes/testing/sample-objects.ts";
+import {
+  customResource,
+  deployment,
+  type Sample,
+} from "../../kubernetes/testing/sample-objects.ts";
 import { planObjects, type Surroundings } from "../undo/plan-objects.ts";
 import { isWrite } from "../undo/undo-plan.ts";
 import type { Change } from "./change.ts";
@@ -208,4 +212,26 @@ test("the records of a release stay as they are if Helm has run again", () => {
   expect(actions()).toEqual(["restore", "delete"]);
   upgrade(3);
   expect(actions()).toEqual(["conflict", "conflict"]);
+});
+
+test("a custom resource keeps a later label, but a later edit of its spec is a conflict", () => {
+  const actions = [{ a: 1 }, { image: 2 }].map((later) => {
+    const store = new Store();
+    for (const fields of [{ replicas: 1 }, { replicas: 2 }, { replicas: 2, ...later }])
+      store.write({ [keyOf("a")]: customResource({ uid: "u", generation: 1, fields }) });
+    return store.plan(store.changes[1]).map(({ action }) => action);
+  });
+  expect(actions).toEqual([["restore"], ["conflict"]]);
+});
+
+test("the undo of a scaling says if claims may have been deleted", () => {
+  const store = new Store();
+  for (const replicas of [3, 1]) {
+    const spec = { replicas, persistentVolumeClaimRetentionPolicy: { whenScaled: "Delete" } };
+    const set = { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { uid: "u" }, spec };
+    store.write({ [keyOf("a")]: Buffer.from(JSON.stringify(set)) });
+  }
+  expect(store.plan()).toMatchObject([
+    { action: "restore", lack: expect.stringContaining("empty volumes") },
+  ]);
 });

@@ -114,9 +114,9 @@ function merging(
   if (result.kind === "unchanged") return undefined;
   if (result.kind === "conflict")
     return conflict(step, `a later write has also changed ${named(result.fields)}`);
-  const problem = invalidity(StoredObject.of(step.name, result.value), now);
-  if (problem !== undefined) return conflict(step, problem);
   const { value, keptFields } = result;
+  const problem = invalidity(StoredObject.of(step.name, value), now, keptFields);
+  if (problem !== undefined) return conflict(step, problem);
   const reason = keptFields.length === 0 ? undefined : `later edits stay: ${named(keptFields)}`;
   return { ...step, before: { value, lease: step.before?.lease ?? 0n }, reason };
 }

@@ -160,6 +160,9 @@ function lostData(
   object: StoredObject,
   { absent, steps }: Plan,
 ): string | undefined {
+  const { replicas = 0, persistentVolumeClaimRetentionPolicy: retention } = now?.spec ?? {};
+  if (retention?.whenScaled === "Delete" && replicas < (object.spec.replicas ?? 0))
+    return `${shown(name)} deletes the claims of the pods that it removes, so its new pods may get empty volumes`;
   if (now !== undefined) return undefined;
   if (object.is("PersistentVolume") && object.spec.persistentVolumeReclaimPolicy === "Delete")
     return `${shown(name)} has the reclaim policy Delete, so its data may be gone; etcd has only the object`;

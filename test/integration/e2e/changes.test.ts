@@ -26,7 +26,7 @@ test("a change is listed, reverted and taken back, and a later write stays", asy
   await ctl("del --prefix /app/");
   await etcd.put("/app/c", "new");
   expect((await ctl("changes")).stdout).toMatch(/^5 .* \/app\/ +deleted 3 keys$/m);
-  expect((await ctl("changes 5")).stdout).toContain("deleted  /app/b\n");
+  expect((await ctl("changes 5")).stdout).toContain("deleted  /app/b\n    - old\n");
   expect((await ctl("undo --change 5-6 --yes")).code).toBe(1);
   expect((await ctl("undo --change 5")).stderr).toContain("confirm with --yes");
 
