@@ -94,7 +94,9 @@ export class Successor {
     const isDeletedOnly = flags.includes("--deleted");
     if (status !== 0) {
       expect.soft(after, about).toEqual(before);
-      if (targets.isListed(target) && !targets.isUncertain(target, stderr))
+      // A successor that has all of the archive up to a gap continues it, so the usual doubt applies.
+      const isGuess = flags.length === 0 && stderr.includes("several writes follow that time");
+      if (targets.isListed(target) && !isGuess && !targets.isUncertain(target, stderr))
         expect.soft(!isDeletedOnly && stderr.includes("--deleted"), about).toBe(true);
       targets.counts.rejected++;
       return;
