@@ -7,8 +7,8 @@ import { delimiter, extname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { type ByteText, encodeText } from "../base/byte-text.ts";
 import { goQuote } from "../base/go-quote.ts";
+import { descendantsOf } from "../base/processes.ts";
 import { errorCode, systemErrorText } from "../base/system-error.ts";
-import { descendantsOf } from "../platform/memory.ts";
 
 /** The time that a command has to end after SIGTERM. */
 const TERMINATION_MS = 5000;
