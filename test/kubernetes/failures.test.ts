@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { orLeftOut } from "../support/harness/left-out.ts";
 import {
-  INSTALL,
+  INSTALL_ROLLING,
   isOnNode,
   Namespace,
   NO_NODE,
@@ -24,7 +24,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
 
   beforeAll(async () => {
     release = await Namespace.create("failures");
-    await release.run(`${INSTALL} --wait`);
+    await release.run(`${INSTALL_ROLLING} --wait`);
   });
   beforeEach(() => release.explainFailure());
   afterAll(() => release.delete());

@@ -15,7 +15,7 @@ import {
   MaintenanceService,
 } from "../../src/api/gen/etcdserverpb.ts";
 import { orLeftOut } from "../support/harness/left-out.ts";
-import { INSTALL, isOnNode, Namespace, NO_NODE, procedure, UPGRADE } from "./namespace.ts";
+import { INSTALL_ROLLING, isOnNode, Namespace, NO_NODE, procedure, UPGRADE } from "./namespace.ts";
 
 const STORE_MB = 300;
 const PODS = ["etcd-0", "etcd-1", "etcd-2"];
@@ -29,7 +29,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release with a large store", () 
 
   beforeAll(async () => {
     release = await Namespace.create("large-store", 3);
-    await release.run(`${INSTALL} --wait`);
+    await release.run(`${INSTALL_ROLLING} --wait`);
     const client = release.client();
     for (let at = 0; at < STORE_MB; at++) {
       await client.call(KVService.put, { key: `large-${at}`, value: randomBytes(1_000_000) });
@@ -76,7 +76,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release with a large store", () 
   });
 
   test.each([
-    ["release", `helm uninstall etcd && ${INSTALL}`],
+    ["release", `helm uninstall etcd && ${INSTALL_ROLLING}`],
     [
       "StatefulSet",
       "helm template etcd deploy/helm/etcdx -s templates/statefulset.yaml | kubectl replace --force -f -",

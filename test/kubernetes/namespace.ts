@@ -19,6 +19,8 @@ export const HELMS = [3, 4] as const;
 export type Helm = (typeof HELMS)[number];
 
 export const INSTALL = "helm install etcd deploy/helm/etcdx";
+/** With this strategy Kubernetes terminates the pods, and only their hooks keep the quorum. */
+export const INSTALL_ROLLING: string = `${INSTALL} --set updateStrategy=RollingUpdate`;
 export const UPGRADE = "helm upgrade etcd deploy/helm/etcdx --reuse-values";
 
 export const isOnNode: boolean = process.env["ON_KUBELET"] === "1";

@@ -15,6 +15,8 @@ const RELEASED = "0.10.0";
 const GIT = ["-C", ROOT, "-c", "safe.directory=*"];
 const EACH_ONCE = { fewest: 2, stopped: ["etcd-2", "etcd-1", "etcd-0"] };
 const GRACE_PERIOD = "kubectl get pod etcd-0 -o jsonpath={.spec.terminationGracePeriodSeconds}";
+const VOLUMES = `kubectl get pvc data-etcd-{0..2} \\
+  -o jsonpath='{range .items[*]}{.spec.volumeName}={.spec.resources.requests.storage} {end}'`;
 /** A user who may change the chart's objects, and grant only what the installed Roles have. */
 const CREATE_INSTALLER = `kubectl create role installer --verb get,list,watch,create,update,patch,delete \\
   --resource secrets,configmaps,services,sa,sts,deploy,rs,pdb,networkpolicies,roles,rolebindings
@@ -50,9 +52,13 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasRelease(commitOf(RELEASED)))(
     const [upgrade, rollback] = procedure("Upgrade");
     const status = "kubectl rollout status statefulset/etcd";
 
-    test.each([3, 4] as const)(
-      `of ${RELEASED} is upgraded with its values and permissions by Helm %i, and rolled back`,
-      async (helm) => {
+    // With the last flag, the values have the new chart's defaults for the size and the strategy.
+    test.each([
+      [3, "--reuse-values"],
+      [4, "--reset-then-reuse-values"],
+    ] as const)(
+      `of ${RELEASED} keeps its volumes and permissions in an upgrade by Helm %i with %s, and is rolled back`,
+      async (helm, values) => {
         const commit = commitOf(RELEASED);
         const release = await withRelease(`released-${commit}-${helm}`, commit, helm);
         const ignored = "global.imageRegistry=ignored.example.com,global.storageClass=ignored";
@@ -60,11 +66,14 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasRelease(commitOf(RELEASED)))(
         await release.run(CREATE_INSTALLER);
         if (helm === 4) await release.run(ALLOW_WAITING);
         await release.useDeploy(ROOT);
-        const script = `HELM_KUBEASUSER=installer ${upgrade}`;
+        const script = `HELM_KUBEASUSER=installer ${upgrade?.replace("--reuse-values", values)}`;
+        const volumes = await release.run(VOLUMES);
+        expect(volumes).toMatch(/^(\S+=8Gi ?){3}$/);
         const upgraded = await release.underWrites(() =>
           release.complete(script, { TAG: "latest" }),
         );
         expect([upgraded, await release.images()]).toEqual([EACH_ONCE, ["etcdx:latest"]]);
+        expect(await release.run(VOLUMES)).toBe(volumes);
         expect(await release.run(GRACE_PERIOD)).toBe("600");
         expect(await release.run("helm get notes etcd")).toContain(
           "global.storageClass is ignored",

@@ -8,7 +8,7 @@ import { orLeftOut } from "../support/harness/left-out.ts";
 import { HELMS, INSTALL, isOnNode, Namespace, NO_NODE, procedure, UPGRADE } from "./namespace.ts";
 
 const EACH_ONCE = { fewest: 2, stopped: ["etcd-2", "etcd-1", "etcd-0"] };
-/** Pods that terminate together stop from the lowest up, but their hooks may start seconds apart. */
+/** The controller restarts the leader last, and the hooks of pods that terminate together may start seconds apart. */
 const inAnyOrder = ({ fewest, stopped }: typeof EACH_ONCE) => ({
   fewest,
   stopped: stopped.toSorted().reverse(),
@@ -45,20 +45,9 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE)).each(HELMS)("with Helm %i, a releas
   afterAll(() => release.delete());
 
   test("is upgraded one pod at a time, and --wait waits for that", async () => {
-    expect(await strategy()).toBe("RollingUpdate");
+    expect(await strategy()).toBe("OnDelete");
     const outcome = await release.underWrites(() => release.complete(upgrade, { TAG: "latest" }));
-    expect([outcome, await release.images()]).toEqual([EACH_ONCE, ["etcdx:latest"]]);
-  });
-
-  test("is rolled back from OnDelete while a pod cannot be scheduled", async () => {
-    const REVISION = await release.revision();
-    const { fewest } = await release.underWrites(async () => {
-      await release.run(`echo '${ONLY_ONE_FITS}' >large.json
-        ${optIn.replace("--wait", "-f large.json")}`);
-      await release.controllerSays("anti-affinity");
-      await release.complete(rollback, { REVISION });
-    });
-    expect([fewest, await strategy()]).toEqual([2, "RollingUpdate"]);
+    expect([inAnyOrder(outcome), await release.images()]).toEqual([EACH_ONCE, ["etcdx:latest"]]);
   });
 
   test("gets larger volumes after a restart by kubectl", async () => {
@@ -77,6 +66,18 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE)).each(HELMS)("with Helm %i, a releas
     const outcome = await release.underWrites(() => release.complete(script));
     expect(inAnyOrder(outcome)).toEqual(EACH_ONCE);
     expect(await record()).toBe(created);
+  });
+
+  test("is rolled back from OnDelete while a pod cannot be scheduled", async () => {
+    await release.complete(`${UPGRADE} --set updateStrategy=RollingUpdate --wait`);
+    const REVISION = await release.revision();
+    const { fewest } = await release.underWrites(async () => {
+      await release.run(`echo '${ONLY_ONE_FITS}' >large.json
+        ${optIn.replace("--wait", "-f large.json")}`);
+      await release.controllerSays("anti-affinity");
+      await release.complete(rollback, { REVISION });
+    });
+    expect([fewest, await strategy()]).toEqual([2, "RollingUpdate"]);
   });
 
   test("stops when it is uninstalled", () => release.stopAll("helm uninstall etcd --wait"));

@@ -2,9 +2,6 @@
 # Also set image.repository, backups.to and backups.recipients.
 # With a larger quota, set storage.size by docs/space.md#disk-space. An upgrade cannot change it.
 
-# An upgrade then terminates no ready pod while a member is down, however long that takes.
-updateStrategy: OnDelete
-
 tls:
   certManager:
     enabled: true

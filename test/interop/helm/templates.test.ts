@@ -61,13 +61,14 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     });
   });
 
-  test("restart the controller with the pods, and do not name the default strategy", async () => {
+  test("restart the controller with the pods, and do not name the default strategy of Kubernetes", async () => {
     const [plain, changed] = [
-      await render({ updateStrategy: "OnDelete" }),
-      await render({ podLabels: { a: "b" } }),
+      await render({}),
+      await render({ updateStrategy: "RollingUpdate", podLabels: { a: "b" } }),
     ];
     const controller = (of: typeof plain) => of("Deployment")[0].spec.template;
     expect(controller(changed).metadata).not.toEqual(controller(plain).metadata);
+    expect(plain("StatefulSet")[0].spec.updateStrategy.type).toBe("OnDelete");
     expect(changed("StatefulSet")[0].spec).not.toHaveProperty("updateStrategy");
   });
 

@@ -117,6 +117,7 @@ spec:
         # Where an empty member looks for its cluster. It never creates one.
         - --initial-cluster={{ include "etcdx.perPod" (list . (printf "POD=%s://POD.DOMAIN:2380" $scheme)) }}
         - --initial-cluster-state=existing
+        {{- /* An image of 0.10.0 does not have this default. */}}
         - --rejoin
         {{- if eq $scheme "https" }}
         - --cert-file=/etc/etcd/server/tls.crt

@@ -1,5 +1,8 @@
 {{- $backups := .Values.backups }}
-{{- $annotations := dict "etcdx/template" (include "etcdx.templateHash" . | trimAll "\"") }}
+{{- $annotations := dict "etcdx/template" (include "etcdx.templateHash" . | trimAll "\"") "etcdx/chart" .Template.BasePath }}
+{{- /* An installed release keeps its strategy: scripts may rely on it, and server-side apply cannot change it. */}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcdx.name" .) }}
+{{- $strategy := .Values.updateStrategy | default (dig "spec" "updateStrategy" "type" "OnDelete" $installed) }}
 apiVersion: apps/v1
 kind: StatefulSet
 {{ include "etcdx.metadata" (list . "" (dict "annotations" $annotations)) }}
@@ -9,7 +12,7 @@ spec:
   # No pod is ready before a quorum runs.
   podManagementPolicy: Parallel
   {{- /* RollingUpdate is not named, so that a strategy set with kubectl stays. The controller follows either. */}}
-  {{- if eq (toString .Values.updateStrategy) "OnDelete" }}
+  {{- if eq $strategy "OnDelete" }}
   # The controller restarts the pods. The null removes the default that RollingUpdate has left.
   updateStrategy: { type: OnDelete, rollingUpdate: null }
   {{- end }}
