@@ -18,8 +18,6 @@ import {
 
 const DAY_MS = 86_400_000;
 const EXPIRY = { warningMs: 30 * DAY_MS, criticalMs: 7 * DAY_MS };
-/** A delete needs at most this multiple of the stored bytes of its keys. */
-const DELETE_MEMORY_FACTOR = 10;
 const UPGRADE_PAGE = "clusters.md#rolling-restart-and-rolling-upgrade";
 
 export const certificates: Rule = (facts) => {
@@ -111,22 +109,4 @@ export const settings: Rule = (facts) => {
     };
   });
   return [...outcomes, ...eachWith("metrics", () => PASSED)(facts)];
-};
-
-/** Only the member that receives a delete checks its size, and allows half of its own memory. */
-export const memoryLimits: Rule = ({ members }) => {
-  const limitOf = ({ metrics }: MemberFacts): number => metrics?.anonymousMemory?.limitBytes ?? 0;
-  const highest = Math.max(...members.map(limitOf));
-  const storeBytes = Math.max(...members.map(({ status }) => status?.usedBytes ?? 0));
-  const deleteBytes = Math.min(highest / 2, DELETE_MEMORY_FACTOR * storeBytes);
-  const small = members.filter((member) => limitOf(member) > 0 && limitOf(member) <= deleteBytes);
-  if (small.length === 0) return [];
-  return {
-    severity: "info",
-    summary: `a large delete could exceed the memory limit of ${namesOf(small)}`,
-    evidence: `another member accepts deletes for a limit of ${bytesText(highest)}`,
-    advice: "Give all members the same memory limit. To see what a configuration sets:",
-    command: "etcdx server --check-config --config-file FILE",
-    page: "tuning.md#large-deletes-and-leases",
-  };
 };

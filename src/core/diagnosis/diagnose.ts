@@ -55,7 +55,7 @@ const CHECKS: Readonly<Record<string, readonly Rule[]>> = {
   compaction: [storage.compaction],
   versions: [configuration.faultyReleases, configuration.versions],
   compatibility: [mixedCluster, twoAlarms],
-  settings: [configuration.settings, configuration.memoryLimits],
+  settings: [configuration.settings],
   prefixes: [storage.prefixes],
   migration: [migration],
 };

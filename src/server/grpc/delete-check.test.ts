@@ -35,7 +35,8 @@ function checkOf(store: MvccStore, options: Partial<DeleteCheckOptions> = {}): D
   const slices = new Slices({ monotonicMs: () => 0, unixMs: () => 0 }, setImmediate);
   const access = { write: () => undefined };
   const replica = { read: (waiter: ReadWaiter) => waiter.serve() };
-  return new DeleteCheck({ store, slices, replica, access, bytesMax: BYTES_MAX, ...options });
+  const limit = () => ({ bytes: BYTES_MAX });
+  return new DeleteCheck({ store, slices, replica, access, limit, ...options });
 }
 
 /** "proposed", or the error for a delete from `first` to the end of `a/`. */

@@ -12,6 +12,8 @@ const ORIGIN_HEADER = "X-Etcdx-Origin";
 /** The member that dials a stream accepts batches of renewals on it, in this version of their format. */
 const RENEWALS_HEADER = "X-Etcdx-Renewals";
 const RENEWALS_VERSION = "1";
+/** The memory that the member that dials a stream has for the changes of one entry. */
+const ENTRY_BYTES_HEADER = "X-Etcdx-Entry-Bytes";
 const TO_HEADER = "X-Raft-To";
 const PEER_URLS_HEADER = "X-PeerURLs";
 /** The version of a sender without a version header: the last release without it. */
@@ -25,6 +27,8 @@ export interface PeerIdentity {
   readonly peerUrls: readonly string[];
   /** The state that its cluster was bootstrapped or restored with, if it knows that. */
   readonly origin?: string | undefined;
+  /** Its memory for the changes of one entry, if the others must keep to that. */
+  readonly entryBytesMax?: number | undefined;
 }
 
 /** A rejected request, with etcd's status and text. */
@@ -55,6 +59,7 @@ export function requestHeaders(own: PeerIdentity, to?: bigint): Record<string, s
   if (to !== undefined) {
     headers[TO_HEADER] = hexId(to);
     headers[RENEWALS_HEADER] = RENEWALS_VERSION;
+    if (own.entryBytesMax !== undefined) headers[ENTRY_BYTES_HEADER] = String(own.entryBytesMax);
   }
   if (own.origin !== undefined) headers[ORIGIN_HEADER] = own.origin;
   return headers;
@@ -85,6 +90,12 @@ export function addresseeOf(headers: IncomingHttpHeaders): string | undefined {
 
 export function acceptsRenewals(headers: IncomingHttpHeaders): boolean {
   return headerText(headers, RENEWALS_HEADER) === RENEWALS_VERSION;
+}
+
+/** Infinite for a sender that names no limit, as etcd does. */
+export function entryBytesMaxOf(headers: IncomingHttpHeaders): number {
+  const text = headerText(headers, ENTRY_BYTES_HEADER) ?? "";
+  return /^[1-9]\d{0,15}$/.test(text) ? Number(text) : Number.POSITIVE_INFINITY;
 }
 
 /** The checks of version and cluster that come before all others. */
