@@ -131,8 +131,17 @@ test("a lease whose end would exceed the memory limit prevents a takeover until 
       success: keys.map((key) => ({ requestPut: { key, lease } })),
     });
   }
+  // Neither a deleted key counts, nor an earlier revision.
+  await client.unary(KVService.put, { key: "0/0/".padEnd(10_000, "k"), lease });
+  await client.unary(KVService.put, { key: "deleted", lease });
+  await client.unary(KVService.deleteRange, { key: "deleted" });
   client.close();
   await before.kill("SIGTERM");
+  const check = (limit: string) =>
+    runEtcdx(["server", "--check-config", `--data-dir=${dataDir}`, `--memory-limit=${limit}`]);
+  const refused = await check("256MiB");
+  expect([refused.status, (await check("1GiB")).status]).toEqual([1, 0]);
+  expect(refused.stdout + refused.stderr).toContain("with 1200 keys would need");
   const limited = (limit: string) => ({
     dataDir,
     ports: before.ports,

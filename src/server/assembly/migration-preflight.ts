@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What `--check-config` adds for a data directory of etcd. It only reads, so etcd may be running.
+// What `--check-config` adds for a data directory of etcd, and for a new member. It only reads, so etcd may be running.
 
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { CLUSTER_VERSION, withoutPatch } from "../../api/versions.ts";
 import { siBytes } from "../../base/si-bytes.ts";
 import { plannedDiskBytes, secondCopyBytes } from "../../base/space.ts";
@@ -26,6 +26,8 @@ import {
 } from "../bootstrap/index.ts";
 import { joinUrls, parseInitialCluster, type ServerConfig } from "../config/index.ts";
 import { fetchCluster, fetchVersions } from "../peers/index.ts";
+import { largeLeaseProblem } from "./imported-leases.ts";
+import { memoryBudget } from "./memory-budget.ts";
 import { oldPeerText } from "./old-peers.ts";
 import { configuredPeerClient } from "./ports.ts";
 
@@ -34,6 +36,8 @@ const TIMEOUT_MS = 3000;
 const SPACE_FACTOR = 3;
 /** The imported store takes up to this multiple of the database, since the index repeats small pairs. */
 const STORE_FACTOR = 2;
+/** The end of a lease needs at most this multiple of the bytes that its keys take in the database. */
+const LEASE_MEMORY_FACTOR = 12;
 const SANDBOX =
   "this check does not see the service's sandbox: etcdx does not run under systemd's MemoryDenyWriteExecute=yes, " +
   "a SystemCallFilter= without @aio or @ipc, or a NoExecPaths= that covers its directory, the shell or the " +
@@ -52,10 +56,11 @@ export interface PeerFacts {
   readonly versions: { readonly server: string; readonly cluster: string } | undefined;
 }
 
-/** Empty unless the next start would import a database of etcd. */
+/** Empty unless the next start would import a database of etcd, or join a cluster. */
 export async function migrationFindings(config: ServerConfig): Promise<PreflightFinding[]> {
   const paths = dataPaths(config.dataDir, config.walDir);
-  if (!isGoDataDirectory(new NodeDisk(), paths)) return [];
+  if (!isGoDataDirectory(new NodeDisk(), paths))
+    return existsSync(paths.wal) ? [] : joinFindings(config);
   const { usedBytes, limitBytes } = diskSpace(paths.snap);
   const tools =
     `after the migration there is no ${paths.goDatabase}: backup scripts and agents that read it, ` +
@@ -65,10 +70,7 @@ export async function migrationFindings(config: ServerConfig): Promise<Preflight
     "member for empty at its second start, and may remove it: test for member/wal instead; RKE2 opens " +
     "the directory with its built-in etcd, and cannot be migrated";
   const peers = config.forceNewCluster ? [] : await askPeers(config);
-  const releases = peers.map(({ name, versions }) => ({
-    name: escapeForTerminal(name),
-    version: versions && escapeForTerminal(versions.server),
-  }));
+  const releases = peers.map(releaseOf);
   // A single member matters too: the import applies the end of etcd's WAL.
   const auth = storedAuthFacts(paths.goDatabase);
   const differences = mixedClusterWarnings(releases, auth);
@@ -76,6 +78,7 @@ export async function migrationFindings(config: ServerConfig): Promise<Preflight
   const refusals = [
     auth.isEnabled && !config.allowsUnpatchedPeers ? unpatchedPeerProblem(others) : undefined,
     config.dropsV2Keys ? undefined : storedVersion2Problem(paths),
+    storedLeaseProblem(paths.goDatabase, memoryBudget(config).entryBytesMax),
   ];
   return [
     ...spaceFindings(statSync(paths.goDatabase).size, limitBytes - usedBytes),
@@ -91,6 +94,20 @@ export async function migrationFindings(config: ServerConfig): Promise<Preflight
     { level: "warning", text: startScripts },
     { level: "warning", text: tools },
   ];
+}
+
+/** Only the cluster's data shows whether authentication is enabled, so this can only warn. */
+async function joinFindings(config: ServerConfig): Promise<PreflightFinding[]> {
+  if (config.initialClusterState !== "existing" || config.allowsUnpatchedPeers) return [];
+  const others = (await askPeers(config)).filter(({ isSelf }) => !isSelf);
+  const problem = unpatchedPeerProblem(others.map(releaseOf));
+  if (problem === undefined) return [];
+  const text = `this member refuses to join if the cluster has authentication enabled: ${problem}`;
+  return [{ level: "warning", text }];
+}
+
+function releaseOf({ name, versions }: PeerFacts) {
+  return { name: escapeForTerminal(name), version: versions && escapeForTerminal(versions.server) };
 }
 
 export function spaceFindings(databaseBytes: number, freeBytes: number): PreflightFinding[] {
@@ -128,6 +145,21 @@ function storedVersion2Problem(paths: DataPaths): string | undefined {
   } catch {
     // etcd may be writing. The takeover checks again.
     return undefined;
+  }
+}
+
+function storedLeaseProblem(path: string, bytesMax: number): string | undefined {
+  const file = new NodeDisk().open(path, "read");
+  try {
+    const reader = new BoltReader(file);
+    // The scan reads the whole database, beside an etcd that may be serving.
+    const mayExceed = reader.sizeBytes * LEASE_MEMORY_FACTOR > bytesMax;
+    return mayExceed ? largeLeaseProblem(reader, bytesMax) : undefined;
+  } catch {
+    // etcd may be writing. The takeover checks again.
+    return undefined;
+  } finally {
+    file.close();
   }
 }
 

@@ -2,6 +2,9 @@
 //
 // etcd 3.4 panics on entries that later versions added, such as the one by which a member publishes
 // its name, and again at every restart. So no such entry is proposed while a member may run 3.4.
+//
+// With authentication, unpatched releases of later versions apply some writes that etcdx rejects. So a
+// member does not enter such a cluster.
 
 import { MIN_CLUSTER_VERSION } from "../../api/versions.ts";
 import { pause } from "../../base/contracts/timers.ts";
@@ -31,15 +34,52 @@ export async function rejectOldPeers(
   peers: readonly Member[],
   { needsPatches = false } = {},
 ): Promise<void> {
-  const check = async ({ name, peerUrls }: Member) => {
-    const version = (await fetchVersions(client, peerUrls))?.server;
-    if (version !== undefined && isBefore35(version))
-      throw new DataDirError(oldPeerText(peerUrls, version));
-    return { name, version };
+  const check = async (peer: Member) => {
+    const release = await releaseOf(client, peer);
+    if (release.version !== undefined && isBefore35(release.version))
+      throw new DataDirError(oldPeerText(peer.peerUrls, release.version));
+    return release;
   };
   const releases = await Promise.all(peers.map(check));
   const problem = needsPatches ? unpatchedPeerProblem(releases) : undefined;
   if (problem !== undefined) throw new DataDirError(problem);
+}
+
+async function releaseOf(client: PeerClient, { name, peerUrls }: Member) {
+  return { name, version: (await fetchVersions(client, peerUrls))?.server };
+}
+
+/**
+ * Rejects if this member is new in a cluster with authentication and an unpatched peer. No peer tells a
+ * stranger whether authentication is enabled, so the member copies the data first. Until it has published
+ * its name it serves no client, and no leader gives it a vote.
+ */
+async function rejectUnpatchedJoin(assembly: Assembly, isStopped: () => boolean): Promise<void> {
+  const { config, client, member, engines } = assembly;
+  const { membership, identity, known } = assembly.state;
+  const isNew = (): boolean => !membership.member(identity.memberId)?.name;
+  if (config.allowsUnpatchedPeers || !isNew()) return;
+  const findProblem = async (members: readonly Member[]): Promise<string | undefined> => {
+    const others = members.filter(({ id }) => id !== identity.memberId);
+    return unpatchedPeerProblem(await Promise.all(others.map((peer) => releaseOf(client, peer))));
+  };
+  // At the first start the peers have just responded. At a later one they may be down, or unknown.
+  if (known !== undefined && (await findProblem(known)) === undefined) return;
+  // A founder's name is in its WAL, and so may be that of a member that has crashed.
+  const mayDecide = (): boolean => !isNew() || member.loop.status().leader !== 0n;
+  while (!isStopped() && !(await member.loop.until(mayDecide, config.requestTimeoutMs)));
+  if (isNew()) await catchUp(assembly, isStopped);
+  if (isStopped() || !isNew() || !engines.auth.isEnabled) return;
+  const problem = await findProblem(membership.members());
+  if (problem !== undefined) throw new DataDirError(problem);
+}
+
+async function catchUp({ member, timers }: Assembly, isStopped: () => boolean): Promise<void> {
+  const isCaughtUp = (): Promise<boolean> =>
+    new Promise((resolve) =>
+      member.loop.read({ serve: () => resolve(true), unserved: () => resolve(false) }),
+    );
+  while (!isStopped() && !(await isCaughtUp())) await pause(timers, READ_PAUSE_MS);
 }
 
 /**
@@ -47,7 +87,7 @@ export async function rejectOldPeers(
  * run etcd 3.4 it serves with the attributes that it had, and publishes later.
  */
 export async function publishWhenSafe(assembly: Assembly, cleanup: Cleanup): Promise<void> {
-  const { config, client, member, state, logger, timers } = assembly;
+  const { config, client, member, state, logger } = assembly;
   const { membership, identity } = state;
   const { loop } = member;
   const own = membership.member(identity.memberId);
@@ -55,11 +95,15 @@ export async function publishWhenSafe(assembly: Assembly, cleanup: Cleanup): Pro
   if (config.isObserver && own?.name === config.name && isListedAsObserver(own)) return;
   const urls = config.isObserver ? [] : config.advertiseClientUrls.map(({ text }) => text);
   const isSafe = (): boolean => !isBefore35(membership.clusterVersion ?? MIN_CLUSTER_VERSION);
-  if (isSafe() || membership.size === 1) return member.join(config.name, urls);
   let isStopped = false;
   cleanup.add(() => {
     isStopped = true;
   });
+  // While the WAL is being applied, a larger cluster has one member too.
+  const isAlone = membership.size === 1;
+  await rejectUnpatchedJoin(assembly, () => isStopped);
+  if (isStopped) return;
+  if (isSafe() || isAlone) return member.join(config.name, urls);
   const warn = (error: string): void => {
     const fields = { "local-member-id": identity.memberId.toString(16), error };
     logger.log("warn", CALLER, "failed to publish local member to cluster through raft", fields);
@@ -72,11 +116,7 @@ export async function publishWhenSafe(assembly: Assembly, cleanup: Cleanup): Pro
   const asked = rejectOldPeers(client, others);
   await Promise.race([asked, loop.until(isSafe, VERSIONS_WAIT_MS)]);
   if (!mayHave34Members(membership)) return member.join(config.name, urls);
-  const isCaughtUp = (): Promise<boolean> =>
-    new Promise((resolve) =>
-      loop.read({ serve: () => resolve(true), unserved: () => resolve(false) }),
-    );
-  while (!isStopped && !(await isCaughtUp())) await pause(timers, READ_PAUSE_MS);
+  await catchUp(assembly, () => isStopped);
   const publishLater = async (): Promise<void> => {
     const mayPublish = (): boolean => !mayHave34Members(membership);
     while (!isStopped && !(await loop.until(mayPublish, config.requestTimeoutMs))) {
