@@ -18,8 +18,6 @@ const OLD_OPTIONS = `auto-compaction-mode: periodic
 experimental-initial-corrupt-check: true
 experimental-watch-progress-notify-interval: 5000000000
 `;
-/** The etcd 3.5 of these tests lacks the last patch that a cluster with authentication needs. */
-const UNPATCHED = "allow-unpatched-peers: true\n";
 
 /** `expect_state VERSION VALUE` checks every member, as a user with a password. */
 const CHECKS = `
@@ -35,7 +33,7 @@ expect_state() {
 }`;
 
 async function etcdCluster(): Promise<Runbook> {
-  const book = await etcdRunbook(etcd ?? "", "3.5", `${OLD_OPTIONS}${UNPATCHED}`);
+  const book = await etcdRunbook(etcd ?? "", "3.5", OLD_OPTIONS);
   book.add(CHECKS);
   return book;
 }

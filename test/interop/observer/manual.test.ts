@@ -44,9 +44,7 @@ test.runIf(boots).each(RELEASES)(
       `${/^for i in 1 2 3.*^done/ms.exec(certificates?.text ?? "")?.[0].replace("1 2 3", "4")}${CHECKS}`,
     );
     book.add("mkdir /etc/etcdx; cp *.pem *.key /etc/etcdx", 4);
-    // The etcd 3.5 of these tests lacks the last patch that a cluster with authentication needs.
-    const consent = version === "3.5" ? "ETCD_ALLOW_UNPATCHED_PEERS=true\n" : "";
-    book.follow(PAGE, "Start it", 4, [0, 3], (text) => text.replace(/^(?=PEER_URL=)/m, consent));
+    book.follow(PAGE, "Start it", 4, [0, 3]);
     book.add(`if curl -s --cacert ca.pem https://10.0.0.4:2379/metrics; then exit 1; fi
     REVISION=$(put /app/a good); etcdx ctl del --prefix /app/; etcdx ctl compaction --physical $(put /other 1)
     until [ "$(metric 'comparisons_total{result="equal"}')" = 1 ]; do sleep 1; done; archived`);
