@@ -70,6 +70,7 @@ export const NAMED_EVENTS = [
   "a leader was removed",
   "a member's addresses were updated",
   "a member was replaced",
+  "a member lost its disk",
   "a change of the members was refused",
   "a compaction was applied",
   "rows of a compaction were removed",

@@ -72,6 +72,8 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: "update"; readonly target: number }
   | { readonly kind: "replace"; readonly target: number }
   | { readonly kind: "transfer"; readonly target: number }
+  /** A member loses its disk, and is replaced under a new ID, as with `--rejoin`. */
+  | { readonly kind: "wiped disk"; readonly target: number }
   | { readonly kind: "older disk"; readonly target: number; readonly backMs: number }
   | { readonly kind: "empty disk"; readonly target: number }
 );
@@ -245,4 +247,15 @@ export function planFaults(
     if (make !== undefined) faults.push(make(random, options.forMs / 2));
   }
   return faults.sort((a, b) => a.atMs - b.atMs);
+}
+
+/** Adds a wiped disk to one run of four. It has random numbers of its own, so the other faults of a seed stay. */
+export function withWipedDisk(
+  faults: readonly Fault[],
+  random: SeededRandom,
+  forMs: number,
+): Fault[] {
+  if (!random.chance(25)) return [...faults];
+  const wipe: Fault = { atMs: random.intBelow(forMs), kind: "wiped disk", target: target(random) };
+  return [...faults, wipe].sort((a, b) => a.atMs - b.atMs);
 }

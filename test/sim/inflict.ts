@@ -135,6 +135,9 @@ function strike(world: SimWorld, machine: SimMachine, fault: Strike): void {
     case "transfer":
       world.operator.transfer(machine);
       return;
+    case "wiped disk":
+      wipe(world, machine);
+      return;
     case "older disk":
       rewind(world, machine, fault.backMs);
       return;
@@ -269,6 +272,16 @@ function damage(world: SimWorld, machine: SimMachine, place: number): void {
   if (world.machines.some((other) => other.isDamaged && !other.isGone)) return;
   if (machine.isUp) machine.crash("kill", DOWN_MS);
   flipBit(machine, place);
+}
+
+/** The member never votes again under its ID. `test/sim/startup` explores how it decides that. */
+function wipe(world: SimWorld, machine: SimMachine): void {
+  if (!world.operator.survivesWithout(machine.id)) return;
+  if (world.judge.confState.voters.length === 0) return;
+  world.coverage.saw("a member lost its disk");
+  machine.isDamaged = true;
+  machine.retire();
+  world.operator.replace(machine);
 }
 
 /** Restarts a member with an older state of its disks. */

@@ -3,7 +3,7 @@
 // npm run sim                                  one batch of 100 seeds
 // npm run sim -- --seeds 1000                  a longer one, from seed 1
 // npm run sim -- --seeds 1000 --jobs 2         the same in two processes
-// npm run sim -- --early-apply 100             each start has that flag with this chance, in percent
+// npm run sim -- --name etcdx                  all members have the defaults of that name, or of etcd
 // npm run sim -- --seed 42 --trace             one run, with all its events
 // npm run sim -- --seed 42 --faults '[…]'      the same with other faults
 //
@@ -17,6 +17,7 @@ import { type BatchOptions, runBatch, runSeeds } from "./batch.ts";
 import type { Fault } from "./faults.ts";
 import { runInJobs } from "./jobs.ts";
 import { shrink } from "./shrink.ts";
+import { DEFAULTS_BY_NAME } from "./tuning.ts";
 import { type SimOptions, type SimResult, simulate } from "./world.ts";
 
 const { values } = parseArgs({
@@ -25,7 +26,7 @@ const { values } = parseArgs({
     seeds: { type: "string" },
     minutes: { type: "string" },
     members: { type: "string" },
-    "early-apply": { type: "string" },
+    name: { type: "string" },
     jobs: { type: "string", default: "1" },
     faults: { type: "string" },
     trace: { type: "boolean", default: false },
@@ -36,12 +37,13 @@ const { values } = parseArgs({
   allowNegative: true,
 });
 
-const earlyApply = values["early-apply"];
+const tuning = values.name === undefined ? undefined : DEFAULTS_BY_NAME[values.name];
+if (values.name !== undefined && tuning === undefined) throw new Error("--name is etcdx or etcd");
 
 function runOptions(): Omit<SimOptions, "seed"> {
   return {
     ...(values.members === undefined ? {} : { members: Number(values.members) }),
-    ...(earlyApply === undefined ? {} : { tuning: { earlyApplyChance: Number(earlyApply) } }),
+    ...(tuning === undefined ? {} : { tuning }),
     ...(values.faults === undefined ? {} : { faults: parseFaults(values.faults) }),
   };
 }
@@ -54,7 +56,7 @@ function parseFaults(text: string): Fault[] {
 
 function describeRun(seed: number): string {
   const members = values.members === undefined ? "" : ` --members ${values.members}`;
-  const flag = earlyApply === undefined ? "" : ` --early-apply ${earlyApply}`;
+  const flag = values.name === undefined ? "" : ` --name ${values.name}`;
   return `npm run sim -- --seed ${seed}${members}${flag}`;
 }
 

@@ -14,6 +14,7 @@ const CLOCK = pathToFileURL(join(import.meta.dirname, "shifted-clock.ts")).href;
 
 /** What a member has of its machine: a disk, memory and a clock, each of which can fail it. */
 export class Host {
+  hasLostDisk = false;
   readonly directory: string;
   readonly name: string;
   /** Undefined where no fault needs it, or this machine does not allow it. */
@@ -83,6 +84,7 @@ export class Host {
 
   /** Deletes the data directory and the backups. */
   loseDisk(): void {
+    this.hasLostDisk = true;
     for (const name of ["data", "backups"])
       rmSync(join(this.directory, name), { recursive: true, force: true });
   }

@@ -112,11 +112,8 @@ export class Members {
           `--log-outputs=stderr,${join(directory, `n${at + 1}.log`)}`,
           // etcd 3.5 lacks this flag. Its log is short after a restart.
           ...(commands[at]?.name.startsWith("etcd 3.5") ? [] : ["--snapshot-catchup-entries=100"]),
-          ...(isOurs(commands[at])
-            ? isShipped
-              ? shippedFlags(hosts[at]?.directory ?? "")
-              : ["--rejoin"]
-            : []),
+          ...(isShipped && isOurs(commands[at]) ? shippedFlags(hosts[at]?.directory ?? "") : []),
+          ...(rejoins(commands[at], hosts[at]) ? ["--rejoin"] : []),
           ...(archive && isOurs(commands[at])
             ? [...ARCHIVE_FLAGS, `--backup-dir=${archive.directory}`]
             : []),
@@ -311,6 +308,14 @@ export class Members {
     for (const etcd of this.#roots) etcd.close();
     await this.cluster.dispose();
   }
+}
+
+/**
+ * The harness would turn the default of `etcdx server` off beside etcd. Under the name `etcd`, a member
+ * without its data refuses to start, and an operator then adds the flag.
+ */
+function rejoins(command: ServerCommand | undefined, host: Host | undefined): boolean {
+  return isOurs(command) && (command?.words.includes("server") || host?.hasLostDisk) === true;
 }
 
 /** Members of genuine etcd have no `--rejoin`. */

@@ -6,7 +6,7 @@
 //   npm run robustness -- Snap Issue15271    the runs whose names match one of these
 //   npm run robustness -- --except Snap      all other runs
 //   npm run robustness -- --versions         clusters with etcd 3.6, and downgrades to it and back
-//   npm run robustness -- --shipped          with the settings of deploy/etcdx.yml, and client threads
+//   npm run robustness -- --shipped          as `etcdx server`, with deploy/etcdx.yml and client threads
 //   npm run robustness -- --build-only       fills Go's caches
 //
 // One at a time: the suite has fixed ports, from 20000 on.

@@ -30,10 +30,11 @@ function findInPath(program: string): string | undefined {
   return folders.map((folder) => join(folder, program)).find(isExecutable);
 }
 
-/** Our own server, built from the current sources of this checkout. */
+/** Our own server, built from the current sources of this checkout. `TEST_CALLED_ETCD=1` starts it as `etcd`. */
 export function etcdxCommand(): ServerCommand {
   requireFreshBuild();
-  return { name: "etcdx", words: [process.execPath, join(root, "bin/etcdx"), "server"] };
+  const command = { name: "etcdx", words: [process.execPath, join(root, "bin/etcdx"), "server"] };
+  return process.env["TEST_CALLED_ETCD"] === "1" ? calledEtcd(command) : command;
 }
 
 /** Our own server with the settings that we ship, see `shippedFlags`; others stay as they are. */

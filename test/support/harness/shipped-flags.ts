@@ -7,12 +7,6 @@ import { parse } from "yaml";
 const FILE = join(import.meta.dirname, "../../../deploy/etcdx.yml");
 /** The harness chooses names, directories and addresses. */
 const OF_HARNESS = /^(name|data-dir|initial-cluster|.*-urls)$/;
-/** Spelled out, since some suites start the server under the name `etcd`. */
-const OWN_DEFAULTS = {
-  rejoin: true,
-  "early-apply": true,
-  "redirect-clients": true,
-};
 
 /**
  * The settings of `deploy/etcdx.yml`, with the client threads of a machine with many CPUs. Backups are on
@@ -20,7 +14,6 @@ const OWN_DEFAULTS = {
  */
 export function shippedFlags(volume: string): string[] {
   const settings = {
-    ...OWN_DEFAULTS,
     ...parse(readFileSync(FILE, "utf8")),
     ...{ "backup-dir": join(volume, "backups"), "backup-interval": "5s", "client-threads": 2 },
   };
