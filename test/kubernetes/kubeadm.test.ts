@@ -111,7 +111,7 @@ test.runIf(canRun)(
     await node.run(`${etcdx}${configure}${changeManifest}${verify}`);
     expect(await isEtcdx()).toBe(true);
 
-    await node.run(steps("Enable backups, the archive and the space monitor").join(""));
+    await node.run(steps("Enable backups and the protections").join(""));
     await expect
       .poll(() => node.run("etcdx util snapshot list /var/lib/etcd/backups"))
       .toContain(".db");
