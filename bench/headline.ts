@@ -8,7 +8,6 @@ import { HEAD, valuesOf } from "./faults/report.ts";
 import { runOf } from "./faults/runs.ts";
 import { cellVerdict, faultRows, rowVerdict, toleranceOf, VERDICTS } from "./faults/summary.ts";
 import {
-  type Cells,
   headRowOf,
   optionalPartOf,
   readPage,
@@ -20,7 +19,6 @@ import {
 } from "./pages.ts";
 import { NOT_KNOWN } from "./report.ts";
 import { scenarioSections } from "./scenarios/main.ts";
-import { INIT_NAME } from "./servers.ts";
 import { STEADY_ROWS } from "./steady-state.ts";
 import { VERSION_PATTERN } from "./version.ts";
 
@@ -40,7 +38,6 @@ interface Row {
   readonly title: string;
   readonly etcd: string;
   readonly own: Judged;
-  readonly withInit: Judged | undefined;
 }
 
 interface Source {
@@ -85,8 +82,8 @@ const unique = (texts: readonly string[]) => [...new Set(texts)];
 const listOf = (texts: readonly string[]) => new Intl.ListFormat("en-GB").format(texts);
 
 /** The cell that exceeds etcd's by the most tolerances, unless `FAULTS` has it. */
-function worstFault(...parts: readonly string[]): (readonly [string, string, string])[] {
-  const worse = parts.flatMap(faultRows).flatMap((cells) =>
+function worstFault(part: string): (readonly [string, string, string])[] {
+  const worse = faultRows(part).flatMap((cells) =>
     HEAD.flatMap((heading, column) => {
       const [own, etcd] = valuesOf(cells[column]);
       const isWorse = cellVerdict(cells, column) === "worse";
@@ -104,37 +101,27 @@ function worstFault(...parts: readonly string[]): (readonly [string, string, str
 }
 
 function faultSource(page: string): Source {
-  const [part, initPart] = [optionalPartOf(page, "all"), optionalPartOf(page, "init-all")];
-  const rows = [...FAULTS, ...worstFault(part, initPart)].flatMap(
-    ([title, name, heading]): Row[] => {
-      const column = HEAD.indexOf(heading);
-      const find = (text: string) => faultRows(text).find(([first]) => first === name);
-      const text = (cells: Cells, server: 0 | 1) =>
-        `${valuesOf(cells[column])[server].toLocaleString("en-US")} ${heading.split(", ")[1] ?? ""}`.trim();
-      const judged = (cells: Cells): Judged => {
-        const verdict = cellVerdict(cells, column);
-        return { text: text(cells, 0), verdict: verdict === "equal" ? SAME : verdict };
-      };
-      const [own, init] = [find(part), find(initPart)];
-      if (own === undefined) return [];
-      return [{ title, etcd: text(own, 1), own: judged(own), withInit: init && judged(init) }];
-    },
-  );
+  const part = optionalPartOf(page, "all");
+  const rows = [...FAULTS, ...worstFault(part)].flatMap(([title, name, heading]): Row[] => {
+    const cells = faultRows(part).find(([first]) => first === name);
+    if (cells === undefined) return [];
+    const column = HEAD.indexOf(heading);
+    const text = (server: 0 | 1) =>
+      `${valuesOf(cells[column])[server].toLocaleString("en-US")} ${heading.split(", ")[1] ?? ""}`.trim();
+    const verdict = cellVerdict(cells, column);
+    const own = { text: text(0), verdict: verdict === "equal" ? SAME : verdict };
+    return [{ title, etcd: text(1), own }];
+  });
   const caption = rowsOf(part).map(([name = ""]) => runOf(part, name));
   return { name: "faults", caption: caption.join("\n"), rows };
 }
 
 function faultCounts(page: string): string[] {
-  const counts = (name: string): string | undefined => {
-    const verdicts = faultRows(optionalPartOf(page, name)).map(rowVerdict);
-    const [better, equal, worse] = VERDICTS.map((it) => verdicts.filter((v) => v === it).length);
-    if (verdicts.length === 0) return undefined;
-    return `better than with etcd under ${better} of ${verdicts.length} faults, the same under ${equal}, and worse under ${worse}`;
-  };
-  const [own, init] = [counts("all"), counts("init-all")];
-  if (own === undefined) return [];
+  const verdicts = faultRows(optionalPartOf(page, "all")).map(rowVerdict);
+  if (verdicts.length === 0) return [];
+  const [better, equal, worse] = VERDICTS.map((it) => verdicts.filter((v) => v === it).length);
   return [
-    `Clients that have all endpoints fare ${own}.${init ? ` With the flags of \`init\`, they fare ${init}.` : ""}`,
+    `Clients that have all endpoints fare better than with etcd under ${better} of ${verdicts.length} faults, the same under ${equal}, and worse under ${worse}.`,
   ];
 }
 
@@ -153,9 +140,7 @@ function measuredRow(text: string, name: string, title: string, unit: string): R
   const cells = rowsOf(text).find(([first]) => first === name);
   const etcd = head.findIndex((heading) => /^etcd \d/.test(heading));
   if (cells === undefined || etcd === -1) return [];
-  const [ratioColumn = -1, initRatioColumn = -1] = [...head.keys()].filter((at) =>
-    head[at]?.startsWith("ratio"),
-  );
+  const ratioColumn = head.findIndex((heading) => heading.startsWith("ratio"));
   const judged = (column: number, ratioCell = ""): Judged => {
     const [value, reference] = [numberOf(cells[column]), numberOf(cells[etcd])];
     const ratio = numberOf(ratioCell) || (value === reference ? 1 : value / reference);
@@ -164,14 +149,12 @@ function measuredRow(text: string, name: string, title: string, unit: string): R
     if (cells[column] === "") return { text: `${Math.round(ratio * 100)} %`, verdict };
     return { text: `${cells[column]} ${unit}`.trim(), verdict };
   };
-  const init = head.indexOf(INIT_NAME);
   const withoutValue = name === MEDIAN_ROW ? "100 %" : "no result";
   return [
     {
       title,
       etcd: cells[etcd] === "" ? withoutValue : `${cells[etcd]} ${unit}`.trim(),
       own: judged(1, cells[ratioColumn]),
-      withInit: init === -1 ? undefined : judged(init, cells[initRatioColumn]),
     },
   ];
 }
@@ -232,14 +215,6 @@ function captionOf(sources: readonly Source[]): string {
   return `Measured with etcdx ${texts.join("; ")}, beside etcd ${found(all, /etcd (\d+\.\d+\.\d+)/g)}, on ${machines}.`;
 }
 
-function verdictCell({ own, withInit }: Row): string {
-  const emphasized = (verdict: string) => (verdict === "better" ? "**better**" : verdict);
-  const isOther = withInit !== undefined && ![own.verdict, NOT_KNOWN].includes(withInit.verdict);
-  return (
-    emphasized(own.verdict) + (isOther ? `; ${emphasized(withInit.verdict)} with the flags` : "")
-  );
-}
-
 /** `page` is bench/README.md, and `faultPage` is bench/fault-comparison.md. */
 export function headline(page: string, faultPage: string): string {
   const sources = [
@@ -249,14 +224,13 @@ export function headline(page: string, faultPage: string): string {
     scenarioSource(page),
   ].filter(({ rows }) => rows.length > 0);
   const rows = sources.flatMap((source) => source.rows);
-  const hasInit = rows.some(({ withInit }) => withInit !== undefined);
-  const ifInit = (cell: string) => (hasInit ? [cell] : []);
-  const cells = rows.map((row) => [
-    ...[row.title, row.etcd, row.own.text],
-    ...ifInit(row.withInit?.text ?? ""),
-    verdictCell(row),
+  const cells = rows.map(({ title, etcd, own: { text, verdict } }) => [
+    title,
+    etcd,
+    text,
+    verdict === "better" ? "**better**" : verdict,
   ]);
-  const head = ["", "etcd", "etcdx", ...ifInit("with the flags of `init`"), "etcdx is"];
+  const head = ["", "etcd", "etcdx", "etcdx is"];
   return [table(head, cells), ...faultCounts(faultPage), captionOf(sources)].join("\n\n");
 }
 

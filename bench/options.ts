@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { ServerCommand } from "../test/support/harness/server-command.ts";
-import { serverNamed, shipped, withInitFlags } from "./servers.ts";
+import { serverNamed, shipped } from "./servers.ts";
 
 export const OUT_DIR = join(import.meta.dirname, "out");
 
@@ -27,12 +27,11 @@ Without PART, the first three run.
   --subject S    etcdx (default), etcd, the path of a built checkout of etcdx, or of a program;
                  flags may follow, as in 'etcdx --client-threads=2'
   --against S    a reference, named the same way, or none (etcd). Repeat it for more, or use commas
-  --init         curve, workloads, faults: also runs the subject with the flags that etcdx init writes
-  --redirect     faults: also runs the subject with --redirect-clients
+  --redirect     faults: compares the subject with and without --redirect-clients
   --baseline S   faults: also compares the subject with this server, such as the last release; only printed
   --only a,b     rows by name; a * stands for any text, as in 'list-*'
   --list         prints the rows; those in parentheses run only with --only
-  --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does, without redirects and early apply.
+  --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does.
                  pairs: only with those, not also with the defaults
   --starts N     how often new servers are measured; a ratio needs 3 (4; curve and distant 3; day and most scenarios 1).
                  faults: the runs of each row, whose medians count (1)
@@ -100,7 +99,7 @@ const FREE_IN_DOCS: Readonly<Record<string, readonly (string | undefined)[]>> = 
 
 export interface Options {
   readonly parts: readonly (typeof PARTS)[number][];
-  /** The subject, then the references. With `--init`, the third is the subject with those flags. */
+  /** The subject, then the references. */
   readonly commands: readonly ServerCommand[];
   readonly baseline: ServerCommand | undefined;
   readonly comparesRedirect: boolean;
@@ -133,7 +132,6 @@ const FLAGS = {
   against: { ...TEXT, multiple: true },
   baseline: TEXT,
   redirect: SWITCH,
-  init: SWITCH,
   only: TEXT,
   starts: TEXT,
   duration: TEXT,
@@ -163,15 +161,6 @@ function serversNamed(texts: readonly string[]): ServerCommand[] {
     const isRepeated = servers.findIndex(({ name }) => name === server.name) < at;
     return isRepeated ? { ...server, name: `${server.name} #${at + 1}` } : server;
   });
-}
-
-function addInitFlags(commands: ServerCommand[], part = ""): void {
-  const [subject, reference] = commands;
-  if (!["curve", "workloads", "faults"].includes(part)) {
-    throw new Error("--init is only for curve, workloads and faults");
-  }
-  if (subject === undefined || reference === undefined) throw new Error("--init needs a reference");
-  commands.splice(2, 0, withInitFlags(subject));
 }
 
 /** In ascending order, and each only once. */
@@ -220,7 +209,6 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
     throw new Error("--redirect and --baseline are only for faults");
   }
   const commands = values.list ? [] : serversNamed([values.subject ?? "etcdx", ...against]);
-  if (values.init && !values.list) addInitFlags(commands, part);
   const smoke: Partial<typeof SMOKE> = values.smoke ? SMOKE : {};
   const seconds = part === "faults" ? SECONDS.fault : SECONDS.round;
   const size = values.smoke ? "smoke" : "full";

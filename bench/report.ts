@@ -2,7 +2,6 @@
 // Results as Markdown. Every list of servers has the subject first, then the references.
 
 import { type Cells, headRowOf, rowsOf, table, VERSION_AND_MACHINE } from "./pages.ts";
-import { INIT_NAME } from "./servers.ts";
 import { estimate, geometricMean, isLevel, mean, SAMPLES_MIN } from "./statistics.ts";
 
 export const LEVEL = "level";
@@ -59,13 +58,10 @@ export function ratioCell(ratios: readonly number[]): string {
   return `${cell}, ${isWide ? NOT_KNOWN : LEVEL}`;
 }
 
-/**
- * The positions of the two servers in each column of ratios. The subject is compared with each
- * reference, and the subject with the flags of `init` is compared with the first reference.
- */
+/** The positions of the two servers in each column of ratios: the subject, and each reference. */
 export function ratioPairs({ names, starts }: Comparison): (readonly [number, number])[] {
   if (starts.length < SAMPLES_MIN) return [];
-  return [...names.keys()].slice(1).map((at) => (names[at] === INIT_NAME ? [at, 1] : [0, at]));
+  return [...names.keys()].slice(1).map((at) => [0, at]);
 }
 
 /** The value of each server, then the ratios. */
@@ -86,11 +82,9 @@ export function cellsOf(comparison: Comparison, row: string): Cells {
 
 export function headOf(comparison: Comparison, title = ""): Cells {
   const { names } = comparison;
-  const hasOneReference = names.filter((name) => name !== INIT_NAME).length <= 2;
-  const ratios = ratioPairs(comparison).map(([own, other]) => {
-    if (own !== 0) return "ratio with the flags of `init`";
-    return hasOneReference ? "ratio" : `ratio to ${names[other]}`;
-  });
+  const ratios = ratioPairs(comparison).map(([, other]) =>
+    names.length <= 2 ? "ratio" : `ratio to ${names[other]}`,
+  );
   return [title, ...names, ...ratios.map((text) => `${text} (95 % interval)`)];
 }
 

@@ -4,8 +4,6 @@ import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { resolveServer, type ServerCommand } from "../test/support/harness/server-command.ts";
 
-export const INIT_NAME = "etcdx, flags of `init`";
-
 function checkoutName(path: string): string {
   const { version } = JSON.parse(readFileSync(join(path, "package.json"), "utf8"));
   return `${version} (${basename(resolve(path))})`;
@@ -37,11 +35,6 @@ export function shipped(command: ServerCommand): ServerCommand {
   if (!isEtcdx(command)) return command;
   const isChosen = command.words.some((word) => word.startsWith("--backup-interval"));
   return { ...(isChosen ? command : withFlags(command, "--backup-interval=1h")), isShipped: true };
-}
-
-/** With the settings that `etcdx init` writes, apart from TLS and RBAC. */
-export function withInitFlags(command: ServerCommand): ServerCommand {
-  return { ...shipped(command), name: INIT_NAME, hasDefaultThreads: true };
 }
 
 /** The words that start the server's own etcdctl or etcdutl. */

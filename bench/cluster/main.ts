@@ -15,7 +15,7 @@ import {
   rowNames,
   valueIn,
 } from "../report.ts";
-import { INIT_NAME, isEtcdx } from "../servers.ts";
+import { isEtcdx } from "../servers.ts";
 import { allEnded, repeatStarts, STARTS } from "../starts.ts";
 import { median, sum } from "../statistics.ts";
 import { listWorkloads, type Round, type Workload } from "./go-load.ts";
@@ -129,7 +129,7 @@ export function measureTable(comparison: Comparison, names: readonly string[], m
 
 function sectionOf(comparison: Comparison, names: readonly string[], options: Options): string {
   const { commands, members, keys, only } = options;
-  const isBuild = commands.map((command) => isEtcdx(command) && command.name !== INIT_NAME);
+  const isBuild = commands.map(isEtcdx);
   const builds = among(comparison, (at) => at === 0 || isBuild[at] === true);
   const tables = Object.values(MEASURES).map((measure) =>
     measure === MEASURES.mainThread
@@ -145,7 +145,7 @@ function sectionOf(comparison: Comparison, names: readonly string[], options: Op
 
 export async function runWorkloads(names: readonly string[], options: Options): Promise<string> {
   const all = await compareWorkloads(names, options);
-  const published = among(all, (at) => at < 2 || all.names[at] === INIT_NAME);
+  const published = among(all, (at) => at < 2);
   if (!options.updatesDocs) return sectionOf(all, names, options);
   // Further references, such as the last release, are only printed.
   if (published.names.length < all.names.length) console.log(`\n${sectionOf(all, names, options)}`);

@@ -18,11 +18,8 @@ import {
 } from "./report.ts";
 import { updateSummary } from "./summary.ts";
 
-/**
- * `init` is the subject with the flags of `etcdx init`, `redirecting` with `--redirect-clients`, and
- * `early` with `--early-apply`.
- */
-export type Role = "subject" | "reference" | "init" | "redirecting" | "early" | "baseline";
+/** `redirecting` is the subject with `--redirect-clients`, and `early` with `--early-apply`. */
+export type Role = "subject" | "reference" | "redirecting" | "early" | "baseline";
 
 export interface RowResult<Seen> {
   readonly name: string;
@@ -87,7 +84,6 @@ export function formatComparisons(results: Results): string {
   const paired = select(results, "subject", "reference");
   const comparisons = {
     "Subject / reference": paired.length > 0 ? paired : select(results, "subject"),
-    "With the flags of init / reference": select(results, "init", "reference"),
     "With --redirect-clients / without": select(results, "redirecting", "subject"),
     "Subject / baseline": select(results, "subject", "baseline"),
   };
@@ -115,7 +111,5 @@ export function mergeComparisons(
   order: readonly string[],
   run: string,
 ): string {
-  let text = mergeResults(page, select(results, "subject", "reference"), order, run);
-  text = mergeResults(text, select(results, "init", "reference"), order, run, "init-");
-  return updateSummary(text);
+  return updateSummary(mergeResults(page, select(results, "subject", "reference"), order, run));
 }

@@ -44,7 +44,7 @@ interface RowTrial extends Trial {
 }
 
 function trialsOf({ name, load }: FaultCase, options: Options): RowTrial[] {
-  const [subject, reference, withInit] = options.commands;
+  const [subject, reference] = options.commands;
   const flagged = (flag: string) =>
     subject && { ...withFlags(subject, flag), name: `${subject.name} ${flag}` };
   const isEarly = load === "early";
@@ -52,21 +52,12 @@ function trialsOf({ name, load }: FaultCase, options: Options): RowTrial[] {
   const servers = [
     ["subject", subject],
     ["reference", reference],
-    ["init", load === "go" ? withInit : undefined],
     ["redirecting", redirects ? flagged(REDIRECT) : undefined],
     ["early", isEarly ? flagged(EARLY_APPLY) : undefined],
     ["baseline", load === "go" ? options.baseline : undefined],
   ] as const;
   const trials = servers.flatMap(([role, server]) =>
-    server
-      ? [
-          {
-            name,
-            role,
-            server: role === "init" ? server : configured(server, redirects || isEarly),
-          },
-        ]
-      : [],
+    server ? [{ name, role, server: configured(server, redirects || isEarly) }] : [],
   );
   const length = options.starts ?? 1;
   return Array.from({ length }, (_, run) => balancedOrder(trials, run)).flat();

@@ -63,7 +63,6 @@ const P99_FACTOR_MAX = 2;
 const REASON_CHARACTERS_MAX = 160;
 export const GROUPS: readonly Group[] = ["healthy", "all"];
 const NO_CAUSE = "Not measured yet.";
-const INIT_INTRO = "With [the flags of `init`](method.md#publishing-results):\n\n";
 export const HEAD = [
   "fault",
   "write gap, s",
@@ -164,7 +163,7 @@ export function formatResults(results: readonly CaseResult[]): string {
 }
 
 /**
- * Puts the results into the tables whose names begin with `prefix`, and keeps their other rows.
+ * Puts the results into the tables, and keeps their other rows.
  * `order` has the names of all rows. A row that is worse than etcd gets a line in the table of
  * causes; a cause that was written stays.
  */
@@ -173,18 +172,15 @@ export function mergeResults(
   results: readonly CaseResult[],
   order: readonly string[],
   run: string,
-  prefix: "" | "init-" = "",
 ): string {
   if (results.length === 0) return page;
-  const intro = prefix === "" ? "" : INIT_INTRO;
   let text = page;
   for (const group of GROUPS) {
     const fresh = results.map((result) => markP99(cellsOf(result, group)));
-    const merged = (old: string) => intro + mergeTable(old, HEAD, fresh, order, run);
-    text = replacePart(text, prefix + group, merged);
+    const merged = (old: string) => mergeTable(old, HEAD, fresh, order, run);
+    text = replacePart(text, group, merged);
   }
-  const parts = GROUPS.flatMap((group) => [group, `init-${group}`]);
-  const worse = parts.flatMap((it) => rowsOf(optionalPartOf(text, it))).filter(isBeyondTolerance);
+  const worse = GROUPS.flatMap((it) => rowsOf(optionalPartOf(text, it))).filter(isBeyondTolerance);
   return replacePart(text, "causes", (old) => {
     const written = rowsOf(old).filter(([, cause]) => cause !== NO_CAUSE);
     const missing = worse.map(([name = ""]) => [name, NO_CAUSE]);

@@ -5,7 +5,6 @@
 import { type Cells, optionalPartOf, replacePart, rowsOf, table } from "../pages.ts";
 import {
   GROUPS,
-  type Group,
   gapToleranceSeconds,
   HEAD,
   hasHighP99,
@@ -49,13 +48,10 @@ export function faultRows(part: string): Cells[] {
 }
 
 function summaryOf(page: string): string {
-  const column = (group: Group, hasInitFlags: boolean) => ({
-    title: `${GROUP_TITLES[group === "all" ? "all" : "healthy"]}${hasInitFlags ? ", flags of `init`" : ""}`,
-    rows: faultRows(optionalPartOf(page, hasInitFlags ? `init-${group}` : group)),
-  });
-  const columns = [false, true]
-    .flatMap((hasInitFlags) => GROUPS.map((group) => column(group, hasInitFlags)))
-    .filter(({ rows }) => rows.length > 0);
+  const columns = GROUPS.map((group) => ({
+    title: GROUP_TITLES[group === "all" ? "all" : "healthy"],
+    rows: faultRows(optionalPartOf(page, group)),
+  })).filter(({ rows }) => rows.length > 0);
   const count = (text: string, holds: (cells: Cells) => boolean) => [
     text,
     ...columns.map(({ rows }) => `${rows.filter(holds).length} of ${rows.length}`),

@@ -14,7 +14,7 @@ import { readOptions } from "../options.ts";
 import { partOf, readPage, rowsOf } from "../pages.ts";
 
 const ORDER = ["kill", "pause"];
-const EMPTY_PAGE = ["summary", "healthy", "all", "causes", "init-healthy", "init-all"]
+const EMPTY_PAGE = ["summary", "healthy", "all", "causes"]
   .map((part) => `<!-- ${part} -->\n<!-- end of ${part} -->\n`)
   .join("text between\n");
 
@@ -112,11 +112,10 @@ test("the summaries of the manual follow from its tables", () => {
   expect(mergeComparisons(page, { go: [], kubernetes: [] }, order, "")).toBe(page);
 });
 
-test("the flags of init are compared with etcd, in the page and in the README", () => {
+test("a row is compared with etcd, in the page and in the README", () => {
   const outcomes = {
-    subject: outcome({ failedPercent: 14 }),
+    subject: outcome({ failedPercent: 0.4 }),
     reference: outcome({ failedPercent: 17 }),
-    init: outcome({ failedPercent: 0.4 }),
   };
   const name = "partition-leader";
   const page = mergeComparisons(
@@ -125,13 +124,9 @@ test("the flags of init are compared with etcd, in the page and in the README", 
     [name],
     "",
   );
-  expect(partOf(page, "init-all")).toContain("| 0.4 / 17.0 |");
-  expect(partOf(page, "summary")).toContain(
-    "| etcdx is better | 0 of 1 | 0 of 1 | 1 of 1 | 1 of 1 |",
-  );
-  expect(headline("", page)).toContain(
-    "| 17 % | 14 % | 0.4 % | about the same; **better** with the flags |",
-  );
+  expect(partOf(page, "all")).toContain("| 0.4 / 17.0 |");
+  expect(partOf(page, "summary")).toContain("| etcdx is better | 1 of 1 | 1 of 1 |");
+  expect(headline("", page)).toContain("| 17 % | 0.4 % | **better** |");
 });
 
 test("the README has the worst result, whichever fault and column that is", () => {
@@ -191,7 +186,6 @@ test.each([
 test.each([
   ["none", "--smoke --parallel=2", ["a, b"]],
   ["none", "--redirect --baseline=c --parallel=3", ["a, b, a --redirect-clients", "c"]],
-  ["none", "--init --parallel=3", ["a, b, a"]],
   ["none", "--starts=2 --parallel=1", ["a", "b", "b", "a"]],
   ["early-none", "--redirect --parallel=3", ["a, b, a --early-apply"]],
   ["flood", "--redirect --parallel=3", ["a", "b", "a --redirect-clients"]],

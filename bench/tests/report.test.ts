@@ -21,7 +21,6 @@ import {
 } from "../report.ts";
 import { mergeScenarios } from "../scenarios/main.ts";
 import { selectNames } from "../select.ts";
-import { INIT_NAME } from "../servers.ts";
 import { repeatStarts } from "../starts.ts";
 import { markReleased, measuredVersion } from "../version.ts";
 
@@ -63,20 +62,6 @@ test("the build against itself has its own table, and a count of the level rows"
   expect(count).toContain("1 of 2 intervals include");
 });
 
-test("the flags of init are compared with the first reference, not with the subject", () => {
-  const comparison = { ...comparisonOf({ cpu: [200, 100, 300] }), names: ["a", "b", INIT_NAME] };
-  expect(rowsOf(comparisonTable(comparison))).toEqual([
-    ["cpu", "200", "100", "300", "**2.00 (1.95–2.05)**", "**3.00 (3.00–3.00)**"],
-  ]);
-});
-
-test("--init adds the subject with the shipped flags and the default client threads", () => {
-  const args = "curve --init --subject=a --against=b,c".split(" ");
-  const { commands } = readOptions(args, signal);
-  expect(commands.map(({ name }) => name)).toEqual(["a", "b", INIT_NAME, "c"]);
-  expect(commands[2]).toMatchObject({ words: ["a"], hasDefaultThreads: true });
-});
-
 test("a row that cannot tell the servers apart is named, but not published", () => {
   const unknown = ratioCell([0.1, 0.4, 1.2]);
   const rows = comparisonOf({ cpu: [2, 1], p99: [3, 1], "failed requests": [3, 1] });
@@ -108,21 +93,21 @@ test("a scenario that runs again replaces only its own section", () => {
 
 /** A page with the workloads, and a curve of three loads. */
 function pageWithCurve(): string {
-  const names = ["etcdx", "etcd 3.7.5", INIT_NAME];
+  const names = ["etcdx", "etcd 3.7.5"];
   const rows = (nodes: string, memory: number[], cpu: number[]) => ({
     [`${nodes} nodes: CPU time of all members, ms/s`]: cpu,
     [`${nodes} nodes: anonymous memory of a member, MiB`]: memory,
-    [`${nodes} nodes: failed requests`]: [0, 0, 0],
+    [`${nodes} nodes: failed requests`]: [0, 0],
   });
   const curve = comparisonOf({
-    ...rows("400", [20, 10, 20], [300, 100, 50]),
-    ...rows("2,000", [20, 50, 20], [600, 600, 600]),
-    ...rows("5,000", [50, 200, 50], [1500, 1500, 1800]),
+    ...rows("400", [20, 10], [300, 100]),
+    ...rows("2,000", [20, 50], [600, 600]),
+    ...rows("5,000", [50, 200], [1500, 1500]),
   });
   const tables = ["400", "2,000", "5,000"].map((nodes) =>
     prefixTable({ ...curve, names }, `${nodes} nodes`),
   );
-  const workloads = comparisonOf({ "x: ops": [8, 1, 4], "y: ops": [1, 2, 1], "z: ops": [3, 1, 2] });
+  const workloads = comparisonOf({ "x: ops": [8, 1], "y: ops": [1, 2], "z: ops": [3, 1] });
   const part = (name: string, ...texts: string[]) =>
     replacePart(`<!-- ${name}: not measured -->\n`, name, () =>
       [caption("A load", curve), ...texts].join("\n\n"),
@@ -134,12 +119,12 @@ function pageWithCurve(): string {
 test("the README has the lightest and the heaviest load, and the worst workload", () => {
   const text = headline(pageWithCurve(), "");
   expect(rowsOf(text).map((cells) => cells.join(" | "))).toEqual([
-    "400 nodes: CPU time of all members | 100 millicores | 300 millicores | 50 millicores | worse; **better** with the flags",
-    "400 nodes: memory of a member | 10 MiB | 20 MiB | 20 MiB | worse",
-    "5,000 nodes: CPU time of all members | 1,500 millicores | 1,500 millicores | 1,800 millicores | about the same; worse with the flags",
-    "5,000 nodes: memory of a member | 200 MiB | 50 MiB | 50 MiB | **better**",
-    "Full load: throughput, median of all workloads | 100 % | 300 % | 200 % | **better**",
-    "Full load: the worst workload, `y` | 2 ops/s | 1 ops/s | 1 ops/s | worse",
+    "400 nodes: CPU time of all members | 100 millicores | 300 millicores | worse",
+    "400 nodes: memory of a member | 10 MiB | 20 MiB | worse",
+    "5,000 nodes: CPU time of all members | 1,500 millicores | 1,500 millicores | about the same",
+    "5,000 nodes: memory of a member | 200 MiB | 50 MiB | **better**",
+    "Full load: throughput, median of all workloads | 100 % | 300 % | **better**",
+    "Full load: the worst workload, `y` | 2 ops/s | 1 ops/s | worse",
   ]);
   expect(text).toContain(`Measured with etcdx ${VERSION}, beside etcd 3.7.5, on `);
 });
@@ -240,8 +225,8 @@ test.each([
   ["bench/README.md", "workloads"],
   ["bench/README.md", "scenarios"],
   ["bench/README.md", "large"],
-  ["bench/fault-comparison.md", "init-all"],
-  ["bench/fault-comparison.md", "init-healthy"],
+  ["bench/fault-comparison.md", "all"],
+  ["bench/fault-comparison.md", "healthy"],
   ["bench/method.md", "faults"],
 ])("%s has a place for the %s", (path, part) => {
   const page = readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
@@ -278,7 +263,6 @@ test.each([
   ["curve --update-docs --against etcdx", "--update-docs excludes --against"],
   ["pairs --update-docs", "it has no --update-docs"],
   ["curve --list --loads 400,0.5", "--loads must be positive whole numbers"],
-  ["day --init --subject=a --against=b", "--init is only for"],
   ["pairs --redirect", "are only for faults"],
   ["faults --against a,b", "faults have one reference"],
   ["--list --duration 15", "--duration must be a positive multiple of 10"],
