@@ -13,7 +13,7 @@ export async function etcdRunbook(
   const book = await Runbook.create();
   book.follow("tls.md", "Create certificates");
   for (const machine of [1, 2, 3]) {
-    const config = configOf(machine).replace(/^rejoin.*/ms, options);
+    const config = configOf(machine).replace(/^backup-dir.*/ms, options);
     book.write(machine, "/etc/etcd.yml", config.replace("etcdx/data", "etcd"));
     book.add("mkdir /etc/etcdx; cp *.pem *.key /etc/etcdx", machine);
     startEtcdUnit(book, machine, etcd);
