@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { counted } from "../../base/counted.ts";
 import type { KeyRange } from "../../base/key-range.ts";
 import type { Call } from "../command.ts";
 import { openSession } from "../connect.ts";
-import { counted } from "../counted.ts";
 import { ExitCode } from "../failures/exit-code.ts";
 import { withKeys } from "./open-keys.ts";
 import { Records } from "./records.ts";

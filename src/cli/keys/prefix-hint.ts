@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
+import { counted } from "../../base/counted.ts";
 import { prefixRange } from "../../base/key-range.ts";
 import type { Call } from "../command.ts";
 import { type Session, withClient } from "../connect.ts";
-import { counted } from "../counted.ts";
 import { CommandFailure } from "../failures/exit-code.ts";
 
 /** The answer has been printed, so the hint is not worth a longer wait. */

@@ -4,6 +4,7 @@
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { bytesOf } from "../../base/binary-string.ts";
+import { counted } from "../../base/counted.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { revisionsText } from "../../recovery/changes/find-change.ts";
 import { planObjects } from "../../recovery/undo/plan-objects.ts";
@@ -14,7 +15,6 @@ import { type Cluster, callOptions } from "../../recovery/undo/undo-request.ts";
 import { LEASE_DENIED, writePlan } from "../../recovery/undo/write-plan.ts";
 import type { Call } from "../command.ts";
 import type { Session } from "../connect.ts";
-import { counted } from "../counted.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { isConfirmed } from "../terminal/confirmation.ts";
 import { differenceText, showsDifferences } from "../values/difference-text.ts";

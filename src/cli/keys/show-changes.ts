@@ -2,6 +2,7 @@
 
 import { binaryString, bytesOf } from "../../base/binary-string.ts";
 import { encodeText } from "../../base/byte-text.ts";
+import { counted } from "../../base/counted.ts";
 import type { KeyRange } from "../../base/key-range.ts";
 import { localTime } from "../../base/local-time.ts";
 import { printable } from "../../base/terminal-text.ts";
@@ -12,7 +13,6 @@ import type { WriteSources } from "../../recovery/changes/read-writes.ts";
 import { whatOf, whereOf } from "../../recovery/changes/summary.ts";
 import type { Call } from "../command.ts";
 import { openSession, type Session } from "../connect.ts";
-import { counted } from "../counted.ts";
 import { badArguments, ExitCode } from "../failures/exit-code.ts";
 import { periodEnd, recoveryTarget } from "../flags/recovery-flags.ts";
 import { differenceText } from "../values/difference-text.ts";

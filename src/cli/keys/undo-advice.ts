@@ -3,12 +3,12 @@
 // Why an undo may not do what its user expects, and what it has left, each with the command that helps.
 
 import { bytesOf } from "../../base/binary-string.ts";
+import { counted } from "../../base/counted.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { ROUTINE_KEYS } from "../../kubernetes/object-key.ts";
 import { patternOf } from "../../recovery/undo/key-pattern.ts";
 import type { PrefixHistory } from "../../recovery/undo/prefix-history.ts";
 import type { Step } from "../../recovery/undo/undo-plan.ts";
-import { counted } from "../counted.ts";
 import { unusedText } from "../flags/selection-flags.ts";
 import { relatedCommand, type UndoQuery, undoCommand } from "./undo-query.ts";
 

@@ -2,14 +2,11 @@
 
 import { binaryString, bytesOf } from "../../base/binary-string.ts";
 import { encodeText } from "../../base/byte-text.ts";
+import { counted } from "../../base/counted.ts";
 import type { KeyRange } from "../../base/key-range.ts";
 import { escapeForTerminal, printable } from "../../base/terminal-text.ts";
-import { parseChangeId } from "../../recovery/changes/change.ts";
-import {
-  changeOfRevisions,
-  findChange,
-  type Revisions,
-} from "../../recovery/changes/find-change.ts";
+import { parseChangeId, type Revisions } from "../../recovery/changes/change.ts";
+import { changeOfRevisions, findChange } from "../../recovery/changes/find-change.ts";
 import { planChange } from "../../recovery/changes/plan-change.ts";
 import type { WriteSources } from "../../recovery/changes/read-writes.ts";
 import { whatOf } from "../../recovery/changes/summary.ts";
@@ -20,7 +17,6 @@ import { expiredAmong } from "../../recovery/undo/read-undo.ts";
 import { CHANGED } from "../../recovery/undo/write-plan.ts";
 import type { Call } from "../command.ts";
 import { openSession } from "../connect.ts";
-import { counted } from "../counted.ts";
 import { badArguments, ExitCode } from "../failures/exit-code.ts";
 import { selectionOf, unusedText } from "../flags/selection-flags.ts";
 import { readableRange, withWrites } from "./open-writes.ts";

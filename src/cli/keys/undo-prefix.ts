@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { counted } from "../../base/counted.ts";
 import type { Client } from "../../client/index.ts";
 import { readingOptions } from "../../recovery/history/cluster-source.ts";
 import { RevisionTimes } from "../../recovery/history/revision-times.ts";
@@ -9,7 +10,6 @@ import { isWrite, planUndo, type Step } from "../../recovery/undo/undo-plan.ts";
 import type { UndoSources } from "../../recovery/undo/undo-request.ts";
 import type { Call } from "../command.ts";
 import { durationMs, openSession, withClient } from "../connect.ts";
-import { counted } from "../counted.ts";
 import { ExitCode } from "../failures/exit-code.ts";
 import { savedArchiveOf } from "../flags/recovery-flags.ts";
 import { archiveReader } from "./open-archive.ts";

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { counted } from "../../base/counted.ts";
 import { parseExactJson } from "../../base/exact-json.ts";
 import { type Findings, findingPosition } from "../../offline/index.ts";
 import type { Call } from "../command.ts";
-import { counted } from "../counted.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 
 /** Exit codes of checks; 1 is for checks that could not run. */

@@ -4,6 +4,7 @@
 
 import { existsSync } from "node:fs";
 import { isBucketUrl } from "../../base/bucket-url.ts";
+import { counted } from "../../base/counted.ts";
 import { bumpAbove, type RestoreRequest } from "../../offline/restore.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { archiveDirectory, segmentAt } from "../../recovery/files/index.ts";
@@ -12,7 +13,6 @@ import type { ChosenTimeline } from "../../recovery/read/choose-timeline.ts";
 import { isRecordedTerm } from "../../recovery/read/recorded.ts";
 import type { Replayed } from "../../recovery/read/replay-archive.ts";
 import { pointText } from "../../recovery/read/target.ts";
-import { counted } from "../counted.ts";
 import { sourceText } from "./backup-text.ts";
 import type { ChosenBackup } from "./chosen-backup.ts";
 import { recordedUsers } from "./recorded-users.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { counted } from "../../base/counted.ts";
 import type { WalSurvey } from "../../offline/index.ts";
-import { counted } from "../counted.ts";
 
 /** The contents of a log, for people. */
 export function surveyText({ directory, segments, records, log }: WalSurvey): string {

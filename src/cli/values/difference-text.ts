@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { counted } from "../../base/counted.ts";
 import { printableLine } from "../../base/terminal-text.ts";
 import type { Call } from "../command.ts";
-import { counted } from "../counted.ts";
 import { viewOf } from "../flags/view-flags.ts";
 import { inColour } from "../terminal/colour.ts";
 import { type ValueChange, valueDifference } from "./value-difference.ts";

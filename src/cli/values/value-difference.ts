@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { diffArrays } from "diff";
 import type { ByteText } from "../../base/byte-text.ts";
 import { equalBytes } from "../../base/bytes.ts";
-import { counted } from "../counted.ts";
+import { counted } from "../../base/counted.ts";
 import {
   kubernetesLines,
   MANAGED_FIELDS,

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { counted } from "../../base/counted.ts";
 import { prefixRange } from "../../base/key-range.ts";
 import { leaseHex } from "../../base/lease-hex.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { openSession } from "../../cli/connect.ts";
-import { counted } from "../../cli/counted.ts";
 import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { keyFlags } from "../../cli/flags/key-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { counted } from "../../base/counted.ts";
 import { errorText } from "../../base/error-text.ts";
 import { goQuote } from "../../base/go-quote.ts";
 import { prefixRange } from "../../base/key-range.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { durationMs, openSession } from "../../cli/connect.ts";
-import { counted } from "../../cli/counted.ts";
 import { badArguments, CommandFailure } from "../../cli/failures/exit-code.ts";
 import { boolFlag, type FlagValues, int64Flag, repeatedFlag } from "../../cli/flags/flag.ts";
 import { keyFlags } from "../../cli/flags/key-flags.ts";

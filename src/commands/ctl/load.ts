@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { createReadStream, statSync } from "node:fs";
+import { counted } from "../../base/counted.ts";
 import { systemErrorText } from "../../base/system-error.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
-import { counted } from "../../cli/counted.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { uintFlag } from "../../cli/flags/flag.ts";
 import { restoreFlags } from "../../cli/flags/key-flags.ts";

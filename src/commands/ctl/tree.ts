@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { counted } from "../../base/counted.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { counted } from "../../cli/counted.ts";
 import { int64Flag } from "../../cli/flags/flag.ts";
 import { keyFlags } from "../../cli/flags/key-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { counted } from "../../base/counted.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { counted } from "../../cli/counted.ts";
 import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { inCompatMode } from "../../cli/util/database.ts";
 import {

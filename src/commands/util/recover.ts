@@ -2,10 +2,10 @@
 
 import { readFileSync } from "node:fs";
 import { createSecureContext } from "node:tls";
+import { counted } from "../../base/counted.ts";
 import { errorText } from "../../base/error-text.ts";
 import { majorityOf } from "../../base/majority.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { counted } from "../../cli/counted.ts";
 import { forceFlag } from "../../cli/failures/command-reporter.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, textFlag } from "../../cli/flags/flag.ts";

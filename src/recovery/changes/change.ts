@@ -53,7 +53,7 @@ export class Change {
 
   /** It has both ends, so that a change which has grown since it was listed has another ID. */
   get id(): string {
-    return this.first === this.last ? `${this.first}` : `${this.first}-${this.last}`;
+    return spanText(this);
   }
 }
 
@@ -65,8 +65,15 @@ export function verbOf({ existed, exists, isReplaced }: Touch): Verb | undefined
   return exists ? "created" : undefined;
 }
 
+/** From the first to the last. */
+export type Revisions = { readonly first: number; readonly last: number };
+
+export function spanText({ first, last }: Revisions): string {
+  return first === last ? `${first}` : `${first}-${last}`;
+}
+
 /** The first and the last revision of an ID; undefined for another text. */
-export function parseChangeId(text: string): { first: number; last: number } | undefined {
+export function parseChangeId(text: string): Revisions | undefined {
   const [, first, last = first] = /^([1-9]\d{0,15})(?:-([1-9]\d{0,15}))?$/.exec(text) ?? [];
   return Number(first) <= Number(last) ? { first: Number(first), last: Number(last) } : undefined;
 }

@@ -2,15 +2,12 @@
 
 import type { KeyRange } from "../../base/key-range.ts";
 import { OperatingError } from "../../base/operating-error.ts";
-import { Change } from "./change.ts";
+import { Change, type Revisions, spanText } from "./change.ts";
 import { Grouper } from "./grouper.ts";
 import { readWrites, type WriteSources } from "./read-writes.ts";
 
 /** The changes that an error names instead of an unknown one. */
 const SUGGESTED_MAX = 5;
-
-/** From the first to the last. */
-export type Revisions = { readonly first: number; readonly last: number };
 
 /**
  * The change with this ID, with the values of its keys.
@@ -35,7 +32,7 @@ export async function findChange(
     grouper,
   );
   const found = near.filter(({ first, last }) => first === id.first && last === id.last);
-  const name = id.first === id.last ? `${id.first}` : `${id.first}-${id.last}`;
+  const name = spanText(id);
   if (found.length > 1)
     throw new OperatingError(
       `a restore has used the revisions of ${name} twice; select one with --timeline`,
@@ -103,11 +100,11 @@ export async function changeOfRevisions(
 
 /** Such as `5120-5125,5127`. */
 export function revisionsText(revisions: readonly number[]): string {
-  const spans: [number, number][] = [];
+  const spans: { first: number; last: number }[] = [];
   for (const revision of revisions.toSorted((a, b) => a - b)) {
     const span = spans.at(-1);
-    if (span !== undefined && revision === span[1] + 1) span[1] = revision;
-    else spans.push([revision, revision]);
+    if (span?.last === revision - 1) span.last = revision;
+    else spans.push({ first: revision, last: revision });
   }
-  return spans.map(([first, last]) => (first === last ? first : `${first}-${last}`)).join();
+  return spans.map(spanText).join();
 }

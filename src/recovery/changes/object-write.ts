@@ -27,7 +27,8 @@ export const UNKNOWN = "(unknown)";
 export const DIRECT = "(direct)";
 export const HELM = "helm";
 
-export const HELM_RELEASE = /^sh\.helm\.release\.v1\./;
+/** The name of a release's record, with the release and its revision. */
+export const HELM_RELEASE = /^sh\.helm\.release\.v1\.(.*)\.v(\d+)$/;
 /** An object that appears this long after its creation time has been written directly. */
 const CREATION_MS_MAX = 60_000;
 

@@ -2,17 +2,16 @@
 
 import { bytesOf } from "../../base/binary-string.ts";
 import { decodeBytes } from "../../base/byte-text.ts";
+import { counted } from "../../base/counted.ts";
 import { type Change, type Touch, type Verb, verbOf } from "./change.ts";
 import { sharedFolder } from "./grouper.ts";
+import { HELM_RELEASE } from "./object-write.ts";
 
 const VERBS: readonly Verb[] = ["created", "changed", "replaced", "deleted"];
 /** More objects or fields than this are counted instead of named. */
 const NAMED_MAX = 2;
-const HELM_RELEASE = /^sh\.helm\.release\.v1\.(.*)\.v(\d+)$/;
 
 const text = (name: string): string => decodeBytes(bytesOf(name));
-const count = (number: number, word: string): string =>
-  `${number} ${word}${number === 1 ? "" : "s"}`;
 
 /** The namespace or the prefix. Like `whatOf`, it has names from the cluster, which are not escaped. */
 export function whereOf({ places, isOfKubernetes }: Change): string {
@@ -41,7 +40,7 @@ export function whatOf({ touches, isOfKubernetes }: Change): string {
   return (
     (release === undefined ? "" : `release ${text(release)}, revision ${version}: `) +
     (parts.join("; ") || "no lasting effect") +
-    (cascade === 0 ? "" : `, and with it ${count(cascade, noun)}`)
+    (cascade === 0 ? "" : `, and with it ${counted(cascade, noun)}`)
   );
 }
 
@@ -49,13 +48,13 @@ function namesOf(touches: readonly Touch[], noun: string): string {
   if (touches.length <= NAMED_MAX)
     return touches.map(({ kind, label }) => text(`${kind} ${label}`.trim())).join(" and ");
   const [kind, other] = new Set(touches.map((touch) => touch.kind));
-  return count(touches.length, kind && other === undefined && !kind.endsWith("s") ? kind : noun);
+  return counted(touches.length, kind && other === undefined && !kind.endsWith("s") ? kind : noun);
 }
 
 function fieldsOf(touches: readonly Touch[]): string {
   const fields = [...new Set(touches.flatMap((touch) => touch.fields))].map(shortField);
   if (fields.length === 0) return "";
-  return ` (${fields.length > NAMED_MAX ? count(fields.length, "field") : fields.join(", ")})`;
+  return ` (${fields.length > NAMED_MAX ? counted(fields.length, "field") : fields.join(", ")})`;
 }
 
 function shortField(path: string): string {
