@@ -48,7 +48,7 @@ test("seven certificates are one problem, which names each and the command that 
 test("a report without problems names what was not checked, and the page names the cluster", () => {
   const facts = healthyFacts();
   expect(reportText(diagnose(facts))).toMatch(
-    /^OK: no problem found\n\nSkipped: hashes \(--scan compares/,
+    /^OK: no problem found\n\nSkipped: hashes, .*migration \(-w yaml says why\)\nPassed: .*\n$/,
   );
   expect(reportHtml(facts, diagnose(facts))).toContain(
     "<b>cluster c</b> at http://10.0.0.1:2379, ",

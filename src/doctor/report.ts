@@ -46,8 +46,11 @@ export function headline(diagnosis: Diagnosis): string {
   return status === "ok" ? "OK: no problem found" : "UNKNOWN: some checks could not run";
 }
 
-/** The checks that have not run everywhere, one line for each reason. */
-export function gapLines(checks: readonly CheckResult[]): string[] {
+/**
+ * The checks that have not run everywhere, one line for each reason.
+ * @param isBrief whether the skipped ones share one line, without their reasons
+ */
+export function gapLines(checks: readonly CheckResult[], isBrief = false): string[] {
   const gaps = checks.flatMap(({ check, notChecked }) =>
     notChecked.map((gap) => ({ ...gap, check })),
   );
@@ -60,9 +63,11 @@ export function gapLines(checks: readonly CheckResult[]): string[] {
   const passed = checks
     .filter(({ status }) => status === "ok")
     .map(({ check, notChecked }) => (notChecked.length > 0 ? `${check} (in part)` : check));
+  const skipped = checks.filter(({ status }) => status === "skipped").map(({ check }) => check);
+  const brief = skipped.length > 0 ? [`Skipped: ${skipped.join(", ")} (-w yaml says why)`] : [];
   return [
     ...linesOf("Unknown"),
-    ...linesOf("Skipped"),
+    ...(isBrief ? brief : linesOf("Skipped")),
     ...(passed.length === 0 ? [] : [`Passed: ${passed.join(", ")}`]),
   ];
 }
@@ -78,7 +83,7 @@ export function reportText(diagnosis: Diagnosis): string {
     `  Manual: docs/${page}`,
   ]);
   const reason = diagnosis.problem === "" ? [] : [`  ${diagnosis.problem}`];
-  const all = [[headline(diagnosis), ...reason], ...blocks, gapLines(diagnosis.checks)];
+  const all = [[headline(diagnosis), ...reason], ...blocks, gapLines(diagnosis.checks, true)];
   return `${all.map((lines) => lines.map((line) => printable(line)).join("\n")).join("\n\n")}\n`;
 }
 

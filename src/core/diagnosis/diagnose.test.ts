@@ -544,7 +544,11 @@ test.each<[string, Change]>([
 
 test("the migration check names the disk that a full quota needs, if etcd reports its quota", () => {
   const evidenceOf = (quotaBytes: number) =>
-    diagnose(factsWith(all({ metrics: ETCD, status: { quotaBytes } }))).findings.at(-1)?.evidence;
+    diagnose(
+      factsWith(all({ metrics: ETCD, status: { quotaBytes } }), {
+        scan: { problem: "", prefixes: [] },
+      }),
+    ).findings.at(-1)?.evidence;
   expect(evidenceOf(2 * 2 ** 30)).toMatch(/; a full quota can need a disk of 16 GB$/);
   expect(evidenceOf(0)).toMatch(/of free disk space$/);
 });

@@ -16,7 +16,7 @@ import {
 const HOUR_MS = 3_600_000;
 const AT_REST = { revision: 20_000, isIdle: true };
 const ETCD: Change = { metrics: { isEtcdx: false }, status: AT_REST };
-const SCANNED = { diverged: [], hashProblem: "" };
+const SCANNED = { diverged: [], hashProblem: "", scan: { problem: "", prefixes: [] } };
 
 /** Two members of etcd at revision 20,000, and an observer that has just found 19,000 equal. */
 function observed(report: Partial<MetricFacts["observer"]>, status = {}, rest = {}): Facts {
@@ -47,7 +47,7 @@ const OLD = { lastEqualMs: NOW_MS - 3 * HOUR_MS };
 const SUMMARIES = { Yes: "cluster is ready", No: "cluster is not ready", Unknown: "it is unknown" };
 
 test.each<[string, keyof typeof SUMMARIES, Facts]>([
-  ["no comparison", "Unknown", factsWith([ETCD, ETCD, ETCD])],
+  ["no comparison", "Unknown", factsWith([ETCD, ETCD, {}])],
   ["equal hashes", "Yes", factsWith([ETCD, ETCD, ETCD], SCANNED)],
   ["different hashes", "No", factsWith([ETCD, ETCD, ETCD], { ...SCANNED, diverged: ["n2"] })],
   [
@@ -94,6 +94,12 @@ test.each<[string, keyof typeof SUMMARIES, Facts]>([
   expect(answers).toEqual(facts.members.flatMap(({ isObserver }) => (isObserver ? answer : [])));
 });
 
+test("a healthy etcd gets no advice on a migration that nobody has asked about", () => {
+  const { findings, checks } = diagnose(factsWith([ETCD, ETCD, ETCD]));
+  expect(findings).toEqual([]);
+  expect(checks.find(({ check }) => check === "migration")?.status).toBe("skipped");
+});
+
 test("the check does not pass after a difference", () => {
   const { checks } = diagnose(observed({}, { revision: 19_999 }));
   expect(checks.find(({ check }) => check === "migration")?.status).toBe("warning");
@@ -111,7 +117,9 @@ test("an unknown answer advises only what can change it", () => {
 
 test("a timeout alone does not show that a voter hangs", () => {
   const facts = withEndpoint("3", TIMEOUT, [ETCD, ETCD, UNREACHABLE]);
-  expect(diagnose(facts).findings.find(({ check }) => check === "migration")).toMatchObject({
+  expect(
+    diagnose({ ...facts, ...SCANNED }).findings.find(({ check }) => check === "migration"),
+  ).toMatchObject({
     summary: expect.stringContaining(SUMMARIES.Unknown),
     evidence: expect.stringContaining("could not reach"),
   });
@@ -123,7 +131,7 @@ test.each([
 ] as const)("if only the leader responds, and hears %j, the answer is %s", (senders, answer) => {
   const sample = { ms: 1000, walSyncs: 0, walSyncMs: 0, grownBytes: 0, senders };
   const leader = { ...ETCD, sample };
-  const { findings } = diagnose(factsWith([leader, UNREACHABLE, UNREACHABLE]));
+  const { findings } = diagnose(factsWith([leader, UNREACHABLE, UNREACHABLE], SCANNED));
   expect(findings.find(({ check }) => check === "migration")?.summary).toContain(SUMMARIES[answer]);
 });
 

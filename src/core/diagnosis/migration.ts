@@ -120,6 +120,12 @@ export const migration: Rule = (facts) => {
       return unknown("not every member shows which program it runs");
     return skipped("no member runs etcd");
   }
+  // Most owners of an etcd plan no migration.
+  const isWanted =
+    facts.scan !== undefined ||
+    facts.members.some((member) => member.isObserver || (member.metrics && !isEtcd(member)));
+  if (!isWanted && differencesIn(facts).length === 0)
+    return skipped("--scan or an observer shows whether the cluster is ready");
   const { answer, reason } = verdictOf(facts);
   const largest = Math.max(...upstream.map(({ status }) => status?.usedBytes ?? 0));
   const quotaBytes = Math.max(...upstream.map(({ status }) => status?.quotaBytes ?? 0));
