@@ -5,6 +5,7 @@ import { chart } from "./cluster/chart.ts";
 import {
   bytesText,
   countText,
+  endOf,
   escapeForTerminal,
   fitLeft,
   fitRight,
@@ -74,4 +75,10 @@ test("a chart fills its height, and tells nothing from not known", () => {
   expect(chart([0, 4, 8], 3, 2)).toEqual([" ▁█", "▁██"]);
   expect(chart([1, 2, 3, 8], 2, 1)).toEqual(["▄█"]);
   expect(chart([0, 0], 2, 2)).toEqual(["  ", "▁▁"]);
+});
+
+test("a long key keeps its end, which has the name of its object", () => {
+  expect(
+    ["pods/a/web", "deployments/a/web", "a/日本語日本語"].map((key) => endOf(key, 10)),
+  ).toEqual(["pods/a/web", "…nts/a/web", "…語日本語"]);
 });

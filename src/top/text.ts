@@ -28,6 +28,14 @@ export function fitUrl(url: string, width: number): string {
   return cut(url, width - port.length) + port;
 }
 
+/** A text of at most this width; `…` replaces its beginning. */
+export function endOf(text: string, width: number): string {
+  if (widthOf(text) <= width) return text;
+  const characters = [...text].slice(-width);
+  while (characters.length > 0 && widthOf(characters.join("")) >= width) characters.shift();
+  return `…${characters.join("")}`;
+}
+
 let segments: Intl.Segmenter | undefined;
 
 function cut(text: string, width: number): string {

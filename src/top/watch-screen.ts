@@ -2,6 +2,7 @@
 
 import { type Event, Event_EventType } from "../api/gen/mvccpb.ts";
 import { prefixEnd } from "../base/key-range.ts";
+import { printable } from "../base/terminal-text.ts";
 import { isSecret, kubernetesObject } from "../cli/values/kubernetes-view.ts";
 import { formsOf, readableLines } from "../cli/values/value-lines.ts";
 import { failureText } from "../client/failure-text.ts";
@@ -196,6 +197,9 @@ function changeRow({ atMs, event }: Change, columns: number): Row {
 }
 
 function valueText(key: Uint8Array, value: Uint8Array, columns: number): string {
-  if (isSecret(key, kubernetesObject(value))) return `hidden, ${bytesText(value.length)}`;
+  const object = kubernetesObject(value);
+  if (isSecret(key, object)) return `hidden, ${bytesText(value.length)}`;
+  if (object !== undefined)
+    return `${printable(String(object["kind"] ?? "encrypted"))}, ${bytesText(value.length)}`;
   return escapeForTerminal(value.subarray(0, Math.min(columns, VALUE_BYTES)));
 }

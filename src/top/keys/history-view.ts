@@ -14,7 +14,7 @@ import { ListCursor } from "../list-cursor.ts";
 import { type Row, row, type Size, type Span, sideBySide } from "../row.ts";
 import type { Hint } from "../screen.ts";
 import type { Key } from "../terminal/keys.ts";
-import { bytesText, countText, escapeForTerminal, fitLeft, fitRight } from "../text.ts";
+import { bytesText, countText, endOf, escapeForTerminal, fitLeft, fitRight } from "../text.ts";
 import { recentVersions, type Version } from "./recent-versions.ts";
 import { differenceRows } from "./value-text.ts";
 import { FOLDED, type Omittable, omittableOf, viewAfter, viewHints } from "./view-keys.ts";
@@ -22,7 +22,7 @@ import { FOLDED, type Omittable, omittableOf, viewAfter, viewHints } from "./vie
 const LIST_WIDTH = 34;
 /** The additional columns for the time of a version. */
 const TIME_WIDTH = 13;
-const REVISION_WIDTH = 11;
+const CURSOR_WIDTH = 3;
 /** The keys that scroll a difference by half its height, with their directions. */
 const SCROLLING: ReadonlyMap<Key, number> = new Map([
   ["J", 1],
@@ -167,7 +167,10 @@ export class HistoryView {
     const width = this.#isFolder ? Math.max(Math.floor(columns / 2), least) : least;
     const left = this.#cursor.rows(this.#versions, height, (version) => {
       const time = hasTimes ? fitLeft(whenText(version.timeMs), TIME_WIDTH) : "";
-      const facts = this.#isFolder ? this.#changeSpans(version) : [{ text: factsOf(version) }];
+      const room = width - time.length - CURSOR_WIDTH;
+      const facts = this.#isFolder
+        ? this.#changeSpans(version, room)
+        : [{ text: factsOf(version) }];
       return [{ text: time }, ...facts];
     });
     const right = this.#inSight(this.#difference(chosen, columns - width - 2), height);
@@ -185,17 +188,20 @@ export class HistoryView {
     ];
   }
 
-  #changeSpans({ key, revision, version, bytes }: Version): Span[] {
+  #changeSpans({ key, revision, version, bytes }: Version, columns: number): Span[] {
     const [mark, color] =
       bytes === undefined
         ? (["-", "red"] as const)
         : version === 1
           ? (["+", "green"] as const)
           : (["~", "yellow"] as const);
+    const name = escapeForTerminal(key.subarray(this.#range.key.length));
+    const start = `${fitRight(countText(revision), countText(this.#versions[0]?.revision ?? 0).length)}  `;
+    // The end of a key has the name of its object.
     return [
-      { text: `${fitRight(countText(revision), REVISION_WIDTH)}  ` },
+      { text: start },
       { text: mark, color },
-      { text: ` ${escapeForTerminal(key.subarray(this.#range.key.length))}` },
+      { text: ` ${endOf(name, columns - start.length - 2)}` },
     ];
   }
 

@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { Client } from "../../../src/client/index.ts";
 import { ClusterState, Poll } from "../../../src/cluster-facts/index.ts";
+import { deployment } from "../../../src/kubernetes/testing/sample-objects.ts";
 import { furtherScreens } from "../../../src/top/screens.ts";
 import { Top } from "../../../src/top/top.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
@@ -49,4 +50,7 @@ test("a watch shows each change, and makes the cluster write nothing", async () 
   }
   await client.call(KVService.deleteRange, { key });
   expect(await screen.seen("delete")).toMatch(/ {2}(?:new|put) +a\\x1b\[2J {2}one\n.* delete +a/s);
+  const value = deployment({ uid: "u", generation: 1, fields: { image: 1 } });
+  await client.call(KVService.put, { key: Buffer.from("web"), value });
+  expect(await screen.seen("web  ")).toContain(`web  Deployment, ${value.length} B`);
 });
