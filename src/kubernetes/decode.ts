@@ -2,8 +2,9 @@
 //
 // Decodes the objects that kube-apiserver stores in etcd into the JSON of `kubectl get -o json`. A
 // value has the prefix `k8s\0` and a message with the type and the encoded object; custom resources
-// are already JSON. Unknown fields are shown under their numbers.
+// are JSON or CBOR. Unknown fields are shown under their numbers.
 
+import { decode as decodeCbor } from "cborg";
 import { decodeBytes } from "../base/byte-text.ts";
 import { exactJson, parseExactJson } from "../base/exact-json.ts";
 import { WireError, WireReader } from "../base/wire-reader.ts";
@@ -39,7 +40,30 @@ export function decodeKubernetes(value: Uint8Array, isBrief = false): Members | 
   if (startsWith(bytes, ENCRYPTED)) return { encryptedByKubeApiserver: encryption(bytes) };
   if (startsWith(bytes, PROTOBUF))
     return attempt(() => stored(new WireReader(bytes, PROTOBUF.length), isBrief));
+  if (startsWith(bytes, CBOR)) return fromCbor(bytes.subarray(CBOR.length));
   return bytes[0] === 0x7b ? attempt(() => parseExactJson(bytes.toString()) as Members) : undefined;
+}
+
+function fromCbor(bytes: Uint8Array): Members | undefined {
+  try {
+    const object = decodeCbor(bytes, {
+      useMaps: true,
+      allowUndefined: false,
+      allowNaN: false,
+      allowInfinity: false,
+    });
+    return object instanceof Map ? (jsonOf(object) as Members) : undefined;
+  } catch {
+    // The library has no class for its errors.
+    return undefined;
+  }
+}
+
+/** Kubernetes writes its strings, names included, as byte strings. */
+function jsonOf(item: unknown): unknown {
+  if (item instanceof Uint8Array) return Buffer.from(item).toString();
+  if (Array.isArray(item)) return item.map(jsonOf);
+  return item instanceof Map ? Object.fromEntries([...item].map((pair) => pair.map(jsonOf))) : item;
 }
 
 function startsWith(bytes: Buffer, start: Buffer): boolean {
@@ -272,15 +296,10 @@ function unknownBytes(bytes: Uint8Array, depth: number): unknown {
   return fields ?? (isText ? text : { [UNDECODED]: Buffer.from(bytes).toString("base64") });
 }
 
-/** Whether a value is CBOR, in which kube-apiserver can store custom resources. It is not decoded. */
-export function isCbor(value: Uint8Array): boolean {
-  return CBOR.equals(value.subarray(0, CBOR.length));
-}
-
 /** Whether only Kubernetes writes such a value: an encoded or an encrypted object. */
 export function isStoredByKubernetes(value: Uint8Array): boolean {
   const start = Buffer.from(value.subarray(0, ENCRYPTED.length));
-  return startsWith(start, PROTOBUF) || startsWith(start, ENCRYPTED);
+  return [PROTOBUF, ENCRYPTED, CBOR].some((mark) => startsWith(start, mark));
 }
 
 /** A stored value as text, decoded if it is a Kubernetes object, for formats that show values unchanged. */

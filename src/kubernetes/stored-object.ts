@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { binaryString, bytesOf } from "../base/binary-string.ts";
-import { decodeKubernetes, isCbor, isStoredByKubernetes, objectRows } from "./decode.ts";
+import { decodeKubernetes, isStoredByKubernetes, objectRows } from "./decode.ts";
 import { JsonPart } from "./json-parts.ts";
 import { scopeOf } from "./object-key.ts";
 import { type Part, type Scalar, withValue } from "./part.ts";
@@ -96,8 +96,9 @@ export class StoredObject {
     return this.metadata.ownerReferences?.some(({ controller }) => controller) ?? false;
   }
 
+  /** An object in CBOR counts too. kube-apiserver reads both, so it is written as JSON. */
   get #isJson(): boolean {
-    return this.value[0] === 0x7b;
+    return this.value[0] !== PROTOBUF.charCodeAt(0);
   }
 
   /** Whether the parts of both can be compared. */
@@ -134,5 +135,5 @@ export class StoredObject {
 
 /** Whether kube-apiserver has stored a value that cannot be decoded, such as an encrypted one. */
 export function isOpaqueObject(name: string, value: Uint8Array): boolean {
-  return scopeOf(name) !== undefined && (isStoredByKubernetes(value) || isCbor(value));
+  return scopeOf(name) !== undefined && isStoredByKubernetes(value);
 }

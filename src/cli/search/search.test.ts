@@ -10,7 +10,8 @@ test.each([
   ["a nested message", `${ROUTE}\x12\x08\x12\x06\x0a\x04shop`, ['  "1": shop'], undefined],
   ["unknown bytes", `${ROUTE}\x12\x07\x12\x05\xffshop`, [], "undecoded"],
   ["a damaged object", "k8s\0\x0a\xff", [], "undecoded"],
-  ["CBOR", "\xd9\xd9\xf7\xa1DkindFWidget", [], "undecoded"],
+  ["CBOR", "\xd9\xd9\xf7\xa2DkindFWidgetDspec\x81\xa1AaDshop", ["- a: shop"], undefined],
+  ["damaged CBOR", "\xd9\xd9\xf7\xa2DkindFWidget", [], "undecoded"],
   ["other bytes", "\xff\x00", [], undefined],
 ])("%s is searched, or counts as unread", (_, value, lines, unread) => {
   const pair = KeyValue.create({ key: Buffer.from("/a"), value: Buffer.from(value, "latin1") });

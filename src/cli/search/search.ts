@@ -2,7 +2,7 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { type ByteText, decodeBytes } from "../../base/byte-text.ts";
-import { isCbor, isStoredByKubernetes, UNDECODED } from "../../kubernetes/decode.ts";
+import { isStoredByKubernetes, UNDECODED } from "../../kubernetes/decode.ts";
 import { kubernetesLines, MANAGED_FIELDS, type View } from "../values/kubernetes-view.ts";
 import { textLines } from "../values/value-lines.ts";
 
@@ -45,7 +45,7 @@ const ENCRYPTED = /^encryptedByKubeApiserver: /;
 
 /** Whether a Kubernetes object, or a part of it, is not among these lines as text. */
 function isUndecoded(value: Uint8Array, lines: readonly string[] | undefined): boolean {
-  if (lines === undefined) return isCbor(value) || isStoredByKubernetes(value);
+  if (lines === undefined) return isStoredByKubernetes(value);
   return isStoredByKubernetes(value) && lines.some((line) => line.includes(`${UNDECODED}: `));
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { binaryString } from "../../base/binary-string.ts";
 import { counted } from "../../base/counted.ts";
 import { errorText } from "../../base/error-text.ts";
 import { goQuote } from "../../base/go-quote.ts";
@@ -10,7 +11,8 @@ import { type Call, command } from "../../cli/command.ts";
 import { durationMs, openSession } from "../../cli/connect.ts";
 import { badArguments, CommandFailure } from "../../cli/failures/exit-code.ts";
 import { boolFlag, type FlagValues, int64Flag, repeatedFlag } from "../../cli/flags/flag.ts";
-import { keyFlags } from "../../cli/flags/key-flags.ts";
+import { keyFlags, selectionFlags } from "../../cli/flags/key-flags.ts";
+import { selectionOf, unusedText } from "../../cli/flags/selection-flags.ts";
 import { viewFlags, viewOf } from "../../cli/flags/view-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { unlessStored, wantedKeys, withKeys } from "../../cli/keys/open-keys.ts";
@@ -37,7 +39,7 @@ export const grep = command({
     "objects are searched as YAML.\n\n" +
     "Exit codes: 0 something was found, 1 nothing was found, 2 an error, or nothing was found\nand some objects could not be searched.",
   examples: [
-    "grep nginx:1.26 /registry/deployments/",
+    "grep nginx:1.26 /registry/deployments/ --namespace shop",
     "grep -il password --snapshot backup.db",
     "grep db.example.org /app/ --from /backups --at 2027-01-31T23:59",
     "grep -n -C2 replicas /registry/deployments/default/web",
@@ -51,6 +53,7 @@ export const grep = command({
   flags: {
     ...keyFlags,
     ...viewFlags,
+    ...selectionFlags,
     regexp: {
       ...repeatedFlag("a pattern, instead of the argument; can be repeated"),
       mayBeEmpty: true,
@@ -104,6 +107,7 @@ async function search(call: Call): Promise<boolean> {
     throw badArguments("grep takes a pattern, and optionally a prefix");
   const query = queryOf(values, patterns);
   const range = prefixRange(words[0] ?? "");
+  const selection = selectionOf(values, words[0] ?? "");
   const wanted = wantedKeys(values, range);
   const session = await openSession(call, unlessStored(values));
   const records = await Records.open(call, session.format);
@@ -114,7 +118,8 @@ async function search(call: Call): Promise<boolean> {
   let isFound = false;
   await withKeys(call, session, wanted, async (source) => {
     for await (const kvs of batches(source.pieces(range, !query.searchesValues))) {
-      for (const found of limited(() => kvs.map((kv) => searchPair(kv, query)))) {
+      const selected = kvs.filter(({ key }) => selection.has(binaryString(key)));
+      for (const found of limited(() => selected.map((kv) => searchPair(kv, query)))) {
         const isMatch = found.isKeySelected || found.lines.length > 0;
         if (found.unread !== undefined) unread[found.unread]++;
         isFound ||= isMatch;
@@ -128,6 +133,9 @@ async function search(call: Call): Promise<boolean> {
       records.flush();
     }
   });
+  const [mistyped] = selection.unused.filter(({ flag }) => flag !== "exclude");
+  if (!isFound && mistyped !== undefined)
+    throw new OperatingError(unusedText(mistyped.flag, mistyped.text, "key"));
   const note = unreadText(unread);
   if (!isFound && note !== "") throw new OperatingError(`nothing was found; ${note}`);
   if (!values.bool("quiet") && note !== "") call.terminal.error(`${note}\n`);
@@ -190,7 +198,7 @@ function unreadText({
   const parts = [
     secret > 0 && `the data of ${counted(secret, "Secret")} (see --show-secrets)`,
     encrypted > 0 && `${counted(encrypted, "object")} that kube-apiserver has encrypted`,
-    undecoded > 0 && `${counted(undecoded, "object")} in CBOR or with parts that cannot be decoded`,
+    undecoded > 0 && `${counted(undecoded, "object")} with parts that cannot be decoded`,
   ].filter((part) => part !== false);
   return parts.length === 0 ? "" : `not searched: ${parts.join(", and ")}`;
 }
