@@ -7,6 +7,7 @@ const FORMATS = [
   { name: "gzip", magic: "1f8b08", program: "gunzip" },
   { name: "zip", magic: "504b0304", program: "unzip" },
   { name: "zstd", magic: "28b52ffd", program: "unzstd" },
+  { name: "pzstd", magic: "502a4d18", program: "unzstd" },
   { name: "xz", magic: "fd377a585a00", program: "unxz" },
   { name: "bzip2", magic: "425a68", program: "bunzip2" },
 ] as const;
