@@ -4,7 +4,7 @@
 
 import { execFile, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
@@ -17,6 +17,8 @@ import { ETCD } from "../observer/observed-cluster.ts";
 import { chartFiles, MISTAKES, SETUP, STILL_WORKS } from "./kubernetes-mistakes.ts";
 
 const POLL = { interval: 500, timeout: 60_000 };
+/** The number of mistakes that precede the restore. */
+const BEFORE_RESTORE = 10;
 const hasPrograms = ["helm", "kubectl", "kube-apiserver", "kube-controller-manager"].every(
   (program) => spawnSync(program, ["--help"]).status === 0,
 );
@@ -48,13 +50,16 @@ interface ApiObject {
   readonly metadata: { readonly name: string; readonly namespace?: string };
 }
 
-function background(command: string, words: readonly string[], env: NodeJS.ProcessEnv): void {
+/** Returns what stops it. */
+function background(command: string, words: readonly string[], env: NodeJS.ProcessEnv) {
   const child = spawn(command, words, { stdio: "ignore", env });
   const exited = once(child, "exit");
-  onTestFinished(async () => {
+  const stop = async (): Promise<void> => {
     child.kill("SIGKILL");
     await exited;
-  });
+  };
+  onTestFinished(stop);
+  return stop;
 }
 
 /** An API server on etcd with its controllers, and a shell that reaches both. */
@@ -66,22 +71,51 @@ async function startKubernetes(hasArchive: boolean) {
   for (const [name, text] of Object.entries({ ...chartFiles, encryption: ENCRYPTION }))
     writeFileSync(join(cwd, name), text);
   const flags = hasArchive ? [`--encryption-provider-config=${join(cwd, "encryption")}`] : [];
-  const server = await KubeApiserver.start(recorded.cluster.endpoints, cwd, flags);
-  onTestFinished(() => server.stop());
   const env = {
     PATH: `${join(root, "bin")}:${process.env["PATH"]}`,
     HOME: cwd,
     KUBECONFIG: join(cwd, "kubeconfig"),
     ETCDCTL_ENDPOINTS: recorded.cluster.endpoints.join(),
   };
-  writeFileSync(env.KUBECONFIG, server.kubeconfig, { mode: 0o600 });
   const sh = async (script: string) =>
     (await promisify(execFile)("bash", ["-ec", script], { cwd, env, maxBuffer: 1e8 })).stdout;
-  const own = ["--secure-port=0", `--flex-volume-plugin-dir=${tempDir()}`];
-  background("kube-controller-manager", [`--kubeconfig=${env.KUBECONFIG}`, ...own], env);
+  const startControlPlane = async () => {
+    const server = await KubeApiserver.start(recorded.cluster.endpoints, cwd, flags);
+    onTestFinished(() => server.stop());
+    writeFileSync(env.KUBECONFIG, server.kubeconfig, { mode: 0o600 });
+    const own = ["--secure-port=0", `--flex-volume-plugin-dir=${tempDir()}`];
+    const stopControllers = background(
+      "kube-controller-manager",
+      [`--kubeconfig=${env.KUBECONFIG}`, ...own],
+      env,
+    );
+    return () => Promise.all([stopControllers(), server.stop()]);
+  };
+  const stopControlPlane = await startControlPlane();
   await sh(SETUP);
   background("bash", ["-c", OTHER_WRITES], env);
-  return { recorded, sh };
+  const restore = async () => {
+    await stopControlPlane();
+    await restoreInPlace(recorded);
+    await startControlPlane();
+  };
+  return { recorded, sh, restore };
+}
+
+/** Replaces the member's data with the archive's latest state, and waits until that has a timeline. */
+async function restoreInPlace(recorded: RecordedCluster): Promise<void> {
+  const { name, dataDir, peerUrl } = recorded.cluster.member(0);
+  await recorded.restorable();
+  await recorded.cluster.kill(0);
+  rmSync(dataDir, { recursive: true });
+  const { status, stderr } = await recorded.restore(
+    "latest",
+    ...["--format=go", `--name=${name}`, `--data-dir=${dataDir}`],
+    ...[`--initial-cluster=${name}=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`],
+  );
+  expect(status, stderr).toBe(0);
+  await recorded.cluster.run(0);
+  await expect.poll(() => new Set(recorded.log.match(/"timeline":"[^"]*"/g)).size, POLL).toBe(2);
 }
 
 /** The objects as the API serves them, and the images of the pods. */
@@ -99,16 +133,17 @@ async function served(sh: (script: string) => Promise<string>) {
 
 test.runIf(orLeftOut(hasPrograms, "the programs of Kubernetes are missing")).each([
   { name: "the cluster's history", hasArchive: false },
-  { name: "an archive, with encrypted Secrets", hasArchive: true },
+  { name: "an archive, with encrypted Secrets and a restore", hasArchive: true },
 ])(
   "each mistake is found in $name, and reverted",
   { timeout: 1_800_000 },
   async ({ hasArchive }) => {
-    const { recorded, sh } = await startKubernetes(hasArchive);
+    const { recorded, sh, restore } = await startKubernetes(hasArchive);
     const from = hasArchive ? `--from ${recorded.dataDir}` : "";
     await expect.poll(async () => (await served(sh)).images, POLL).toHaveLength(5);
     const before = await served(sh);
-    for (const { command, what } of MISTAKES) {
+    for (const [at, { command, what }] of MISTAKES.entries()) {
+      if (hasArchive && at === BEFORE_RESTORE) await restore();
       await sh(command);
       expect(await served(sh).catch(() => undefined), command).not.toEqual(before);
       if (hasArchive) {
