@@ -77,3 +77,8 @@ export function isAutomatic(key: string): boolean {
 /** The keys that no person edits. */
 export const ROUTINE_KEYS =
   /^(compact_rev_key$|\/[^/]+\/(events|leases|masterleases|peerserverleases|ranges|ipaddresses)\/)/;
+
+/** Whether a key has the form of an object that a person may edit. */
+export function isEditable(key: string): boolean {
+  return locate(key) !== undefined && !ROUTINE_KEYS.test(key);
+}

@@ -59,8 +59,8 @@ export function complete(program: Program, words: readonly string[]): Completion
   const { values, positional, countAtDash } = parsed.words;
   if (values.bool("help")) return { candidates: [], directive: CompletionDirective.noFiles };
   if (awaited !== undefined) {
-    const argument = { ...parsed.words, name: CONTEXT };
-    return { ...valuesOf(awaited.flag), ...(awaited.flag === flags[CONTEXT] && { argument }) };
+    const name = [CONTEXT, "change"].find((each) => awaited.flag === flags[each]);
+    return { ...valuesOf(awaited.flag), ...(name && { argument: { ...parsed.words, name } }) };
   }
   const isGiven = (name: string): boolean => values.changed(name);
   if (last.startsWith("-") && !last.includes("=") && countAtDash === undefined) {

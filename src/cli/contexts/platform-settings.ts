@@ -51,7 +51,9 @@ export function platformSettings(name: string, directory: string): Settings {
   const platform = PLATFORMS.get(name);
   if (platform === undefined) {
     const known = [...PLATFORMS.keys()].join(", ");
-    throw badArguments(`--from ${goQuote(name)}: the platforms are ${known}`);
+    throw badArguments(
+      `--from ${goQuote(name)}: the platforms are ${known}; --backups takes a backup directory`,
+    );
   }
   const at = (path: string): string => resolve(directory || platform.directory, path);
   const files = new Map([

@@ -14,6 +14,8 @@ interface AnswerOptions {
 
 /** The words that may follow `etcdx` itself. */
 const topics: Readonly<Record<string, string>> = {
+  backup: "continuous backups of any etcd",
+  changes: "list of what people have changed",
   ctl: "client (etcdctl)",
   dev: "local cluster for development",
   doctor: "diagnosis of the cluster",
@@ -21,6 +23,7 @@ const topics: Readonly<Record<string, string>> = {
   observe: "continuous backups of a cluster, without a vote",
   server: "server (etcd)",
   top: "live view of the cluster",
+  undo: "revert of a change",
   util: "offline tools (etcdutl)",
 };
 
@@ -96,12 +99,15 @@ async function withStored(
   const { program, words } = surroundings;
   if (program.isExact === true || argument === undefined || candidates.length > 0)
     return completion;
-  const { storedNames } = await import("./stored-names.ts");
+  const { recentChanges, storedNames } = await import("./stored-names.ts");
   const reporter = new CommandReporter(surroundings.terminal, argument.values);
   const call = { ...surroundings, ...argument, reporter };
-  const names = await storedNames(call, argument.name, words.at(-1) ?? "");
-  if (names === undefined) return completion;
+  const typed = words.at(-1) ?? "";
   const { noFiles, noFilesNoSpace } = CompletionDirective;
+  if (argument.name === "change")
+    return { candidates: await recentChanges(call, typed), directive: noFiles };
+  const names = await storedNames(call, argument.name, typed);
+  if (names === undefined) return completion;
   return {
     candidates: names.map((text) => ({ text })),
     directive: names.some((name) => name.endsWith("/")) ? noFilesNoSpace : noFiles,

@@ -7,6 +7,7 @@ import { folderCut } from "../../base/folder-sizes.ts";
 import { behind, prefixEnd, prefixRange } from "../../base/key-range.ts";
 import type { CallOptions, Client } from "../../client/index.ts";
 import type { Call } from "../command.ts";
+import type { Candidate } from "../completion/complete.ts";
 import { openSession, withClient } from "../connect.ts";
 import { ContextStore } from "../contexts/context-store.ts";
 import { CONTEXT } from "../flags/client-config.ts";
@@ -16,6 +17,7 @@ import type { Terminal } from "../terminal/terminal.ts";
 const ANSWER_MS = 1000;
 const NAMES_MAX = 200;
 const PAGE_KEYS = 100;
+const CHANGES_MAX = 20;
 
 type Lookup = (client: Client, typed: ByteText, options: CallOptions) => Promise<ByteText[]>;
 
@@ -77,6 +79,21 @@ export async function storedNames(
       look(client, typed, callOptions),
     );
     return names.filter((name) => name.startsWith(typed) && PLAIN_WORD.test(name));
+  } catch {
+    return [];
+  }
+}
+
+/** The IDs of the newest changes in the revisions that a watch can read at little cost. */
+export async function recentChanges(given: Call, typed: string): Promise<Candidate[]> {
+  const call = { ...given, terminal: NOBODY };
+  try {
+    for (const flag of ["dial-timeout", "command-timeout"])
+      call.values.assign(flag, `${ANSWER_MS}ms`);
+    const changes = await (await import("../keys/show-changes.ts")).changeCandidates(call);
+    return changes
+      .filter(({ text }) => text.startsWith(typed.replace(/^--change=/, "")))
+      .slice(0, CHANGES_MAX);
   } catch {
     return [];
   }

@@ -123,6 +123,7 @@ function fromCluster(listing: Listing): Promise<string> {
   return withClient(session.options, (client) =>
     RevisionTimes.with(session.options, async (times) => {
       const history = historyOf(call, session, client);
+      if (since?.kind === "revision") await history.requireReached(range.key, since.revision);
       const oldest = await history.oldest(range.key);
       const first = since ? (await revisionsOf(since, "--since", times)).revision : oldest;
       const { latest: last } = await revisionsOf(until, "--until", times);

@@ -20,8 +20,9 @@ export async function withWrites<T>(
   call: Call,
   session: Session,
   work: (sources: WriteSources & { readonly cluster: LiveCluster }) => Promise<T>,
+  readsArchive = true,
 ): Promise<T> {
-  const archive = await archiveSources(call);
+  const archive = await archiveSources(call, readsArchive);
   const options = { ...session.options, waitsForRateLimits: true };
   return withClient(options, (client) =>
     RevisionTimes.with(options, (times) => {
@@ -36,14 +37,17 @@ export async function withWrites<T>(
 
 /** The archive alone. */
 export async function archivedWrites(call: Call): Promise<WriteSources> {
-  const sources = await archiveSources(call);
+  const sources = await archiveSources(call, true);
   if (sources.listed === undefined)
     throw badArguments("--archive-only needs --from, or a context with backups");
   return { ...sources, cluster: undefined };
 }
 
-async function archiveSources(call: Call): Promise<Omit<WriteSources, "cluster">> {
-  const location = savedArchiveOf(call.values);
+async function archiveSources(
+  call: Call,
+  isWanted: boolean,
+): Promise<Omit<WriteSources, "cluster">> {
+  const location = isWanted ? savedArchiveOf(call.values) : undefined;
   const listed = location && (await listArchive(location));
   // This names the cause if there are no backups.
   if (listed?.all.backups.length === 0) sourceOf(listed, { kind: "latest" }, "--from");

@@ -8,10 +8,15 @@ import { localTime } from "../../base/local-time.ts";
 import { printable } from "../../base/terminal-text.ts";
 import { type Change, parseChangeId, verbOf } from "../../recovery/changes/change.ts";
 import { findChange } from "../../recovery/changes/find-change.ts";
-import { type ChangeList, listChanges } from "../../recovery/changes/list-changes.ts";
+import {
+  type ChangeList,
+  latestChanges,
+  listChanges,
+} from "../../recovery/changes/list-changes.ts";
 import type { WriteSources } from "../../recovery/changes/read-writes.ts";
 import { whatOf, whereOf } from "../../recovery/changes/summary.ts";
 import type { Call } from "../command.ts";
+import type { Candidate } from "../completion/complete.ts";
 import { openSession, type Session } from "../connect.ts";
 import { badArguments, ExitCode } from "../failures/exit-code.ts";
 import { periodEnd, recoveryTarget } from "../flags/recovery-flags.ts";
@@ -53,6 +58,12 @@ export async function showChanges(call: Call): Promise<number> {
   return ExitCode.success;
 }
 
+/** For a shell's completion. An archive would take too long. */
+export async function changeCandidates(call: Call): Promise<Candidate[]> {
+  const changes = await withWrites(call, await openSession(call), latestChanges, false);
+  return changes.map((change) => ({ text: change.id, description: printable(whatOf(change)) }));
+}
+
 async function showList(
   call: Call,
   session: Session,
@@ -63,6 +74,8 @@ async function showList(
   const { values, reporter } = call;
   const since = recoveryTarget(values.text("since"), "since");
   if (since.kind === "latest") throw badArguments("--since must be a revision or a time");
+  if (since.kind === "revision" && sources.listed === undefined)
+    await sources.cluster?.history.requireReached(range.key, since.revision);
   const until = periodEnd(values.text("until"), since, "since") ?? { kind: "latest" };
   const listsAll = values.bool("all") || values.changed("by");
   const isWanted = filterOf(call);

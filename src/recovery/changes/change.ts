@@ -53,7 +53,7 @@ export class Change {
 
   /** It has both ends, so that a change which has grown since it was listed has another ID. */
   get id(): string {
-    return spanText(this);
+    return changeIdOf(this);
   }
 }
 
@@ -68,7 +68,7 @@ export function verbOf({ existed, exists, isReplaced }: Touch): Verb | undefined
 /** From the first to the last. */
 export type Revisions = { readonly first: number; readonly last: number };
 
-export function spanText({ first, last }: Revisions): string {
+export function changeIdOf({ first, last }: Revisions): string {
   return first === last ? `${first}` : `${first}-${last}`;
 }
 

@@ -2,7 +2,7 @@
 
 import type { KeyRange } from "../../base/key-range.ts";
 import { OperatingError } from "../../base/operating-error.ts";
-import { Change, type Revisions, spanText } from "./change.ts";
+import { Change, changeIdOf, type Revisions } from "./change.ts";
 import { Grouper } from "./grouper.ts";
 import { readWrites, type WriteSources } from "./read-writes.ts";
 
@@ -32,7 +32,7 @@ export async function findChange(
     grouper,
   );
   const found = near.filter(({ first, last }) => first === id.first && last === id.last);
-  const name = spanText(id);
+  const name = changeIdOf(id);
   if (found.length > 1)
     throw new OperatingError(
       `a restore has used the revisions of ${name} twice; select one with --timeline`,
@@ -106,5 +106,5 @@ export function revisionsText(revisions: readonly number[]): string {
     if (span?.last === revision - 1) span.last = revision;
     else spans.push({ first: revision, last: revision });
   }
-  return spans.map(spanText).join();
+  return spans.map(changeIdOf).join();
 }

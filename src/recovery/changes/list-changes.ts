@@ -1,17 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { KeyRange } from "../../base/key-range.ts";
+import { type KeyRange, prefixRange } from "../../base/key-range.ts";
 import type { Break } from "../history/ancestry.ts";
 import type { Target } from "../read/target.ts";
 import { TOOLS } from "./causes.ts";
 import { type Change, verbOf } from "./change.ts";
 import { Grouper } from "./grouper.ts";
-import { readWrites, type Start, type WriteSources } from "./read-writes.ts";
+import {
+  type LiveCluster,
+  MARGIN,
+  readWrites,
+  type Start,
+  type WriteSources,
+} from "./read-writes.ts";
 
 /** An author other than a person's tool is a program once it has made more changes than this in the period. */
 const PROGRAM_CHANGES = 15;
 /** Older changes are dropped, and counted. */
 const CHANGES_MAX = 200_000;
+const LATEST_REVISIONS = 2000;
 
 export interface ChangesQuery {
   readonly range: KeyRange;
@@ -89,4 +96,21 @@ export async function listChanges(sources: WriteSources, query: ChangesQuery): P
     dropped,
     beginsAfter: isWhole ? undefined : firstRevision,
   };
+}
+
+/** The newest changes of the cluster, within one short watch; none if that would delay its writes. */
+export async function latestChanges(sources: WriteSources & { readonly cluster: LiveCluster }) {
+  const [range, { history }] = [prefixRange(""), sources.cluster];
+  const { current } = await history.read(range.key);
+  const revision = Math.max(current - LATEST_REVISIONS, 0);
+  const first = Math.max(revision - MARGIN.revisions, await history.oldest(range.key));
+  if (!(await history.mayWatch(first, current + LATEST_REVISIONS))) return [];
+  const { lines } = await listChanges(sources, {
+    range,
+    since: { kind: "revision", revision },
+    until: { kind: "latest" },
+    listsAll: false,
+    isWanted: () => true,
+  });
+  return lines.filter((line) => "touches" in line);
 }

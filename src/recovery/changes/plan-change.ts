@@ -5,20 +5,15 @@
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { bytesOf } from "../../base/binary-string.ts";
 import { equalBytes } from "../../base/bytes.ts";
-import { printable } from "../../base/terminal-text.ts";
-import { invalidity } from "../../kubernetes/invalidity.ts";
 import { isAutomatic, locate } from "../../kubernetes/object-key.ts";
-import { revertFields } from "../../kubernetes/revert-fields.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
+import { mergeOf } from "../undo/merge.ts";
 import { conflict } from "../undo/plan-objects.ts";
 import { isLockKey } from "../undo/restore-key.ts";
 import { isWrite, LEASE_EXPIRED, LOCK, type Step } from "../undo/undo-plan.ts";
 import type { UndoRequest } from "../undo/undo-request.ts";
 import type { Touch } from "./change.ts";
 import { HELM_RELEASE } from "./object-write.ts";
-
-/** The fields that a step names. */
-const NAMED_MAX = 3;
 
 export interface ChangeFacts {
   /** Keys are binary strings. */
@@ -94,34 +89,15 @@ function stepOf(name: string, touch: Touch, kv: KeyValue | undefined): Step | un
       ? edited()
       : keep("created again");
   }
-  if (old && now && isSame(old))
-    return changed && isSame(changed) ? merging(step, old, changed, now) : undefined;
+  if (old && now && isSame(old)) {
+    const merge = changed && isSame(changed) ? mergeOf(name, old, changed, now) : undefined;
+    if (merge?.value === undefined) return merge && conflict(step, merge.reason);
+    return { ...step, before: { value: merge.value, lease: before.lease }, reason: merge.reason };
+  }
   if (equalBytes(before.value, kv.value) && before.lease === kv.lease) return undefined;
   if (isAsLeft) return step;
   if (after !== undefined && kv.createRevision === after.createRevision) return edited();
   return isDerived
     ? keep("created again")
     : conflict(step, `it was created again at revision ${kv.createRevision}`);
-}
-
-function merging(
-  step: Step,
-  before: StoredObject,
-  after: StoredObject,
-  now: StoredObject,
-): Step | undefined {
-  const result = revertFields(before, after, now);
-  if (result.kind === "unchanged") return undefined;
-  if (result.kind === "conflict")
-    return conflict(step, `a later write has also changed ${named(result.fields)}`);
-  const { value, keptFields } = result;
-  const problem = invalidity(StoredObject.of(step.name, value), now, keptFields);
-  if (problem !== undefined) return conflict(step, problem);
-  const reason = keptFields.length === 0 ? undefined : `later edits stay: ${named(keptFields)}`;
-  return { ...step, before: { value, lease: step.before?.lease ?? 0n }, reason };
-}
-
-function named(fields: readonly string[]): string {
-  const more = fields.length - NAMED_MAX;
-  return printable(fields.slice(0, NAMED_MAX).join(", ")) + (more > 0 ? `, and ${more} more` : "");
 }

@@ -14,6 +14,7 @@ import type { Archive, WithArchive } from "../history/archive.ts";
 import { isAfter, type ListedArchive } from "../history/archive-choice.ts";
 import { ArchivedVersions } from "../history/archived-versions.ts";
 import type { ClusterHistory } from "../history/cluster-history.ts";
+import { awaitSegment, endsBeforeHistory } from "../history/next-segment.ts";
 import { compactedMeanwhile } from "../history/past.ts";
 import type { RevisionTimes } from "../history/revision-times.ts";
 import type { KeyEvent } from "../read/key-event.ts";
@@ -47,7 +48,7 @@ export interface WriteSink {
 export type Start = Exclude<Target, { kind: "latest" }>;
 
 /** An action that began before a period must be seen whole, and so must one that has caused a later delete. */
-const MARGIN = { ms: 60_000, revisions: 2000 };
+export const MARGIN = { ms: 60_000, revisions: 2000 };
 
 /**
  * Reads from a little before a point on, or from as close to it as the sources reach.
@@ -59,12 +60,16 @@ export async function readWrites(
   point: Start,
   sink: WriteSink,
 ) {
-  const { cluster, listed } = sources;
+  const { cluster } = sources;
   const since: Start =
     point.kind === "time"
       ? { ...point, unixMs: point.unixMs - MARGIN.ms }
       : { ...point, revision: Math.max(point.revision - MARGIN.revisions, 1) };
   const live = cluster && (await liveFacts(cluster, range));
+  let { listed } = sources;
+  const isLive = point.kind === "revision" && point.revision > (live?.oldest ?? 0);
+  if (listed && live && !isLive && endsBeforeHistory(listed, live))
+    listed = await awaitSegment(listed, live.clusterId, live.oldest);
   const archived =
     listed && (await fromArchive(sources, listed, live?.clusterId, range, since, sink));
   const isArchived = listed?.all.bases.some((base) => !isAfter(base, point)) ?? false;

@@ -5,6 +5,7 @@ import { binaryString } from "../../base/binary-string.ts";
 import { compareBytes, copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { invariant } from "../../base/invariant.ts";
+import { isEditable } from "../../kubernetes/object-key.ts";
 import type { ReportProgress } from "../../store-conversion/progress.ts";
 import { latestRevisionAt } from "../read/absence.ts";
 import type { ArchiveSource } from "../read/choose-timeline.ts";
@@ -24,8 +25,8 @@ export interface Span {
 export interface StepQuery extends Span {
   readonly until: Target;
   /**
-   * `previous`: no values, except in `KeyEvent.previous` of each key's first change. `both`: the value and the
-   * previous pair of each change.
+   * `previous`: no values, except in `KeyEvent.previous` of each key's first change, and of each change of a
+   * Kubernetes object. `both`: the value and the previous pair of each change.
    */
   readonly content: "keys" | "values" | "previous" | "both";
   /** The keys whose values are not wanted, as binary strings. */
@@ -90,7 +91,7 @@ export class ArchiveCursor {
       if (compareBytes(key, from) < 0 || (end && compareBytes(key, end) >= 0)) return;
       const content = skipped?.test(binaryString(key)) ? "keys" : wanted;
       const kv = content === "values" || content === "both" ? pairOf(bytes) : withoutValue(bytes);
-      const isWanted = content === "both" || (content === "previous" && this.#isFirst(key));
+      const isWanted = content === "both" || (content === "previous" && this.#needsPrevious(key));
       const earlier = isWanted ? replay.store.getAt(key, main - 1) : undefined;
       const previous = earlier && pairOf(earlier);
       const isLate = earliestMs !== undefined;
@@ -107,9 +108,9 @@ export class ArchiveCursor {
     return latestRevisionAt(this.#disk, { ...source, target }, replay.reached);
   }
 
-  #isFirst(key: Uint8Array): boolean {
-    const { size } = this.#seen;
-    return this.#seen.add(binaryString(key)).size > size;
+  #needsPrevious(key: Uint8Array): boolean {
+    const [name, { size }] = [binaryString(key), this.#seen];
+    return this.#seen.add(name).size > size || isEditable(name);
   }
 
   get #open() {

@@ -57,6 +57,15 @@ export class ClusterHistory {
     return { kv: response.kvs[0], current, clusterId };
   }
 
+  /** @throws {OperatingError} for a later revision than the cluster's, which no change can follow yet */
+  async requireReached(key: Uint8Array, since: number): Promise<void> {
+    const { current } = await this.read(key);
+    if (since > current)
+      throw new OperatingError(
+        `--since ${since} is in the future: the cluster is at revision ${current}`,
+      );
+  }
+
   /** Whether a watch for the changes after a revision would be harmless. */
   async mayWatch(after: number, current: number): Promise<boolean> {
     return current - after <= WATCH_REVISIONS_MIN || current - after <= (await this.watchLimit());

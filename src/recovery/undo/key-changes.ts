@@ -4,6 +4,7 @@ import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { binaryString } from "../../base/binary-string.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import { OperatingError } from "../../base/operating-error.ts";
+import { isEditable } from "../../kubernetes/object-key.ts";
 import { compactedMeanwhile } from "../history/past.ts";
 import type { KeyEvent } from "../read/key-event.ts";
 import type { Selection } from "./selection.ts";
@@ -18,6 +19,8 @@ export interface KeyChange {
   readonly before: Pick<KeyValue, "value" | "lease"> | undefined;
   /** The lease that the key had before its first change, and the revision of that change. */
   readonly first?: { readonly lease: bigint; readonly revision: number };
+  /** What the mistake has made of an object of Kubernetes, if that was written again later. */
+  after?: Uint8Array;
   readonly isSelected: boolean;
   /** Of its last change. */
   revision: number;
@@ -45,6 +48,14 @@ export class KeyChanges {
     const isSelected = known?.isSelected ?? this.#selection.has(name);
     if (isSelected) this.untilRevision ||= revision;
     if (known !== undefined) {
+      const isLeftByMistake =
+        previous?.modRevision === known.revision &&
+        known.revision <= this.untilRevision &&
+        revision > this.untilRevision;
+      if (isLeftByMistake && isSelected && known.before !== undefined && isEditable(name)) {
+        known.after = copyBytes(previous.value);
+        this.#count(previous.value.length);
+      }
       Object.assign(known, { revision, isDeleted });
       return;
     }
@@ -57,7 +68,11 @@ export class KeyChanges {
     const first = { lease: previous?.lease ?? 0n, revision };
     const existed = previous !== undefined;
     this.keys.set(name, { existed, before, first, isSelected, revision, isDeleted });
-    this.#bytes += BYTES_PER_KEY + key.length + (before?.value.length ?? 0);
+    this.#count(BYTES_PER_KEY + key.length + (before?.value.length ?? 0));
+  }
+
+  #count(bytes: number): void {
+    this.#bytes += bytes;
     if (this.#bytes > BYTES_MAX) {
       const text = "the changed keys exceed 2 GiB; undo longer prefixes, one at a time";
       throw new OperatingError(text);

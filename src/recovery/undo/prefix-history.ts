@@ -3,7 +3,6 @@
 // What has happened to a prefix since a point in time: from the archive as far as it goes, and then from the
 // cluster's history. The two are joined only if they are one history.
 
-import { setTimeout as sleep } from "node:timers/promises";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { binaryString } from "../../base/binary-string.ts";
 import { OperatingError } from "../../base/operating-error.ts";
@@ -15,11 +14,11 @@ import {
   endOfArchive,
   isBefore,
   type ListedArchive,
-  listAgain,
   listArchive,
 } from "../history/archive-choice.ts";
 import { clusterSource } from "../history/cluster-source.ts";
 import { pairsByKey } from "../history/key-source.ts";
+import { awaitSegment, endsBeforeHistory } from "../history/next-segment.ts";
 import { type ArchiveSource, isOfCluster, timelineOfCluster } from "../read/choose-timeline.ts";
 import { pointText } from "../read/target.ts";
 import { KeyChanges } from "./key-changes.ts";
@@ -37,8 +36,6 @@ import { callOptions, type UndoRequest, type UndoSources } from "./undo-request.
 
 export type { PrefixHistory };
 
-/** By default, an archive gets a segment every 10 s. */
-const SEGMENT_WAIT = { totalMs: 15_000, pollMs: 500 };
 const LATEST = { kind: "latest" } as const;
 const TWO_HISTORIES =
   "the archive and the cluster have different histories, as after a restore or a loss of data";
@@ -64,8 +61,8 @@ export async function prefixHistory(
       if (!(error instanceof OvertakenError)) throw error;
     }
   }
-  const later = await awaitSegment(undo, listed);
-  const { startRevision } = undo;
+  const { clusterId, startRevision } = undo;
+  const later = await awaitSegment(listed, clusterId, startRevision);
   return joinedHistory({ ...(await withClusterFacts(undo)), startRevision }, later, false);
 }
 
@@ -85,22 +82,10 @@ function catalogOf({ clusterId }: Undo, { all, timeline }: ListedArchive) {
 /** Whether the cluster has compacted changes that this undo needs, and that the next segment may have. */
 function isOvertaken(undo: Undo, listed: ListedArchive): boolean {
   const { oldest, target, until, isDeletedOnly } = undo;
-  const catalog = catalogOf(undo, listed);
-  const { revision: end = Infinity } = endOfArchive(catalog) ?? {};
-  const isCovered = catalog.bases.some((base) => covers(base, target));
+  const isCovered = catalogOf(undo, listed).bases.some((base) => covers(base, target));
   if (isDeletedOnly && until?.kind === "latest" && isCovered) return false;
   if (target.kind === "revision" && target.revision >= oldest) return false;
-  return end < oldest && oldest - end < REVISIONS_AHEAD / 2 && isOfCluster(catalog, undo.clusterId);
-}
-
-/** Waits until the archive has all changes from before the command's start, or the time is up. */
-async function awaitSegment(undo: Undo, first: ListedArchive): Promise<ListedArchive> {
-  const deadlineMs = performance.now() + SEGMENT_WAIT.totalMs;
-  for (let listed = first; ; await sleep(SEGMENT_WAIT.pollMs)) {
-    listed = await listAgain(listed);
-    const { revision: end = 0 } = endOfArchive(catalogOf(undo, listed)) ?? {};
-    if (end >= undo.startRevision || performance.now() >= deadlineMs) return listed;
-  }
+  return endsBeforeHistory(listed, undo);
 }
 
 /** @param mayRepeat whether to throw an `OvertakenError` instead of going on with a gap */

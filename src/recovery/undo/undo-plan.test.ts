@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
+import { StoredObject } from "../../kubernetes/stored-object.ts";
+import { deployment } from "../../kubernetes/testing/sample-objects.ts";
 import type { KeyChange } from "./key-changes.ts";
 import { Selection } from "./selection.ts";
 import { type PresentKey, planUndo } from "./undo-plan.ts";
@@ -75,4 +77,23 @@ test("an expired lease and a lock are skipped, unless the request includes them"
 test("an existing key is never written for deleted keys only, nor a key outside the selection", () => {
   expect(stepOf(changed(), present(), { isDeletedOnly: true })).toBeUndefined();
   expect(stepOf(changed({ isSelected: false }), present())?.action).toBe("exclude");
+});
+
+test("an object loses the fields of the mistake, and keeps those of a later write", () => {
+  const name = "/registry/deployments/a/web";
+  const version = (image: number, replicas: number, generation = 0, uid = "u") =>
+    deployment({ uid, generation, fields: { image, replicas } });
+  const before = { value: version(1, 1), lease: 0n };
+  const change = changed({ before, after: version(2, 1), revision: LATER });
+  const stepAt = (value: Uint8Array) =>
+    stepOf(change, present({ modRevision: LATER, object: StoredObject.of(name, value) }), {}, name);
+  const merged = stepAt(version(2, 5, 3));
+  expect(merged).toMatchObject({ action: "restore", reason: "later edits stay: spec.replicas" });
+  expect(Buffer.from(merged?.before?.value ?? [])).toEqual(version(1, 5, 4));
+  expect(stepAt(version(1, 5))).toBeUndefined();
+  expect(stepAt(version(3, 1))).toMatchObject({
+    action: "keep",
+    reason: "a later write has also changed spec.template.spec.containers[c].image",
+  });
+  expect(stepAt(version(2, 5, 0, "other"))?.action).toBe("keep");
 });

@@ -6,6 +6,7 @@ import { bytesOf } from "../../base/binary-string.ts";
 import { leaseHex } from "../../base/lease-hex.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
 import type { KeyChange } from "./key-changes.ts";
+import { mergeOf } from "./merge.ts";
 import { isLockKey } from "./restore-key.ts";
 import type { UndoRequest } from "./undo-request.ts";
 
@@ -127,7 +128,21 @@ function stepOf(
     now: now?.object,
     ...decision,
   };
+  if (step.action === "keep" && mistakeRevision > 0) return withoutMistake(step, change);
   return isWrite(step) && isLock ? { ...step, action: "skip", reason: LOCK } : step;
+}
+
+/** An object that was written again, if only by a controller, loses the fields that the mistake has set. */
+function withoutMistake(kept: Step, { before, after }: KeyChange): Step | undefined {
+  const { name, now } = kept;
+  const [old, changed] = [before?.value, after].map((value) => StoredObject.of(name, value));
+  const isOne = [old, changed].every((each) => each?.metadata.uid === now?.metadata.uid);
+  if (!before || !old || !changed || !now || !isOne || now.isTerminating || changed.isTerminating)
+    return kept;
+  const merge = mergeOf(name, old, changed, now);
+  if (merge?.value === undefined) return merge && { ...kept, reason: merge.reason };
+  const { value, reason } = merge;
+  return { ...kept, action: "restore", before: { value, lease: before.lease }, reason };
 }
 
 const TERMINATING = { action: "restore", reason: "it is terminating" } as const;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// `changes` and `undo --change` for other keys than Kubernetes'.
+// `changes` and its undo, without an API server.
 
 import { expect, test } from "vitest";
 import { ownProgram } from "../../../src/cli/own-program.ts";
 import { ctlProgram } from "../../../src/commands/ctl/index.ts";
+import { deployment } from "../../../src/kubernetes/testing/sample-objects.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { runOwn } from "../golden/run-ctl.ts";
 import { archivedMember, connected } from "./archived-member.ts";
@@ -65,4 +66,65 @@ test("the undo of a put is complete, although later revisions have deleted other
   await ctl("del /v/job");
   expect(await ctl(`undo --prefix /v/ --to ${good} --yes`)).toMatchObject({ code: 0 });
   expect(await values("/")).toBe("/v/cfg=good");
+});
+
+test.each([
+  ["the cluster's history", " --no-backups"],
+  ["an archive", ""],
+])(
+  "with %s, undo --prefix takes a mistake out of an object that was written again",
+  async (_, flag) => {
+    const { clientUrl, directory, etcd, archived } = await archivedMember();
+    const ctl = await contextOf(`--endpoints=${clientUrl}`, `--backups=${directory}`);
+    const key = "/registry/deployments/a/web";
+    const version = (image: number, replicas: number) =>
+      deployment({ uid: "u", generation: 0, fields: { image, replicas } });
+    const good = await etcd.put(key, version(1, 1));
+    await etcd.put(key, version(2, 1));
+    await etcd.put(key, version(2, 4));
+    await archived(await etcd.put(key, version(2, 5)));
+    const undone = await ctl(`undo --prefix /registry/ --to ${good} --yes${flag}`);
+    expect([undone.code, undone.stderr]).toEqual([0, ""]);
+    expect((await ctl(`get ${key} --decode k8s`)).stdout).toMatch(/"replicas": 5.*"web:1"/s);
+  },
+);
+
+test("changes waits for the segment that a compaction has overtaken", async () => {
+  const { clientUrl, directory, etcd, archived } = await archivedMember();
+  const ctl = await contextOf(`--endpoints=${clientUrl}`, `--backups=${directory}`);
+  await archived(await etcd.put("/app/a", "old"));
+  await etcd.delete("/app/a");
+  await ctl(`compaction ${await etcd.put("/other/k", "v")}`);
+  const { code, stdout } = await ctl("changes");
+  expect([code, stdout]).toEqual([0, expect.stringMatching(/^3 .* deleted \/app\/a$/m)]);
+});
+
+test("the IDs of recent changes are completed", async () => {
+  const { clientUrl, etcd } = await connected();
+  const ctl = await contextOf(`--endpoints=${clientUrl}`);
+  await etcd.put("/app/a", "old");
+  await etcd.delete("/app/a");
+  expect((await ctl("__complete undo --change ")).stdout).toBe(
+    "3\tdeleted /app/a\n2\tcreated /app/a\n:4\n",
+  );
+  expect((await ctl("__completeNoDesc changes 2")).stdout).toBe("2\n:4\n");
+});
+
+test("a period that begins after the cluster's revision is an error", async () => {
+  const { clientUrl } = await connected();
+  const ctl = await contextOf(`--endpoints=${clientUrl}`);
+  for (const line of ["changes", "history --prefix /"])
+    expect(await ctl(`${line} --since 99`)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("the cluster is at revision 1"),
+    });
+});
+
+test("grep searches one namespace, and rejects one that has no keys", async () => {
+  const { clientUrl, etcd } = await connected();
+  const ctl = await contextOf(`--endpoints=${clientUrl}`);
+  for (const namespace of ["a", "b"]) await etcd.put(`/registry/things/${namespace}/x`, "text");
+  expect((await ctl("grep text --namespace b")).stdout).toBe("/registry/things/b/x:text\n");
+  expect((await ctl("grep other --namespace b")).code).toBe(1);
+  expect((await ctl("grep text --namespace c")).code).toBe(2);
 });
