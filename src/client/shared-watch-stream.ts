@@ -102,9 +102,9 @@ export class SharedWatchStream implements WatchCarrier {
   async #run(options: CallOptions): Promise<void> {
     const { delayMs } = this.#options;
     if (delayMs > 0) await within(delayMs, options);
-    for await (const { response, bytes } of this.#call) {
+    for await (const { response, message } of this.#call) {
       if (this.#stop.signal.aborted) return;
-      this.#take(response, bytes);
+      this.#take(response, message.length);
     }
   }
 

@@ -53,6 +53,23 @@ test("a watch that joins another one gets what is new to it, once", () => {
   expect(seen).toEqual(["12", "13", "progress 14"]);
 });
 
+test.each([
+  [0n, 7n],
+  [300n, 0n],
+  [5n, -1n],
+])(
+  "the cluster's watch ID %s is replaced with the client's %s, and nothing else",
+  (own, watchId) => {
+    const written: Uint8Array[] = [];
+    const { receiver } = receiverFrom(0);
+    const client = { ...receiver.client, write: (bytes: Uint8Array) => written.push(bytes) > 0 };
+    const response = { ...answer(9, 8, 9), watchId: own };
+    feedFrom(0, { client, watchId, next: 0 }).deliver(response, responses.encode(response));
+    expect(written.map((bytes) => responses.decode(bytes))).toEqual([{ ...response, watchId }]);
+    expect(written[0]).toHaveLength(responses.encode({ ...response, watchId }).length);
+  },
+);
+
 test("a feed serves those who are as far as it is, but not amid a split answer", () => {
   const [early, late] = [
     feedFrom(5, receiverFrom(0).receiver),
