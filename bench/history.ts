@@ -17,6 +17,7 @@ import {
   olderCommands,
   type ServerCommand,
 } from "../test/support/harness/server-command.ts";
+import { writeRoutine } from "./kubernetes-writes.ts";
 import type { Options } from "./options.ts";
 import { type Cells, table, VERSION_AND_MACHINE } from "./pages.ts";
 import { runProgram } from "./run-program.ts";
@@ -35,6 +36,10 @@ const EVENTS = "etcd_debugging_mvcc_events_total";
 export const listHistory = () => [
   { name: "history-cost", text: "what each command that reads history costs etcd 3.5 and 3.7" },
   { name: "history-archive", text: "history KEY --from, over one and ten hours of writes" },
+  {
+    name: "history-changes",
+    text: "changes and undo --change, over an hour of Kubernetes' writes",
+  },
 ];
 
 export const historySeconds = (): number => 600;
@@ -143,6 +148,47 @@ async function costTable(options: Options): Promise<string> {
   return `${conditions}; one run with ${VERSION_AND_MACHINE}.\n\n${table(head, rows)}`;
 }
 
+/** The archive has an hour of a control plane's routine writes, which follow a delete. */
+async function changesTable(options: Options): Promise<string> {
+  await using cleanup = new AsyncDisposableStack();
+  const directory = newDirectory(options.parentDir, cleanup);
+  const backups = join(directory, "backups");
+  const cluster = await TestCluster.start([etcdxCommand()], directory, {
+    args: archiving(backups),
+  });
+  cleanup.defer(() => cluster.dispose());
+  const client = new Client({ endpoints: cluster.endpoints });
+  cleanup.defer(() => client.close());
+  await awaitArchive(backups, 1, options.signal);
+  await client.call(KVService.put, { key: "/app/deleted", value: "v" });
+  const { header } = await client.call(KVService.deleteRange, { key: "/app/deleted" });
+  const puts = Math.ceil((options.keys * HOUR_FACTOR) / COMPACTIONS_PER_HOUR);
+  let revision = 1;
+  for (let period = 0; period < COMPACTIONS_PER_HOUR; period++) {
+    const request = { revision };
+    revision = await writeRoutine(client, period * puts, puts);
+    await client.call(KVService.compact, request);
+  }
+  await awaitArchive(backups, revision, options.signal);
+  const rows: Cells[] = [];
+  for (const line of ["changes", `undo --change ${header?.revision} --yes`]) {
+    const words = etcdx(`${line} --from ${backups} --endpoints=${cluster.endpoints}`);
+    const running = runProgram(words);
+    const slowestMs = await slowestPutMs(client, running);
+    const { millis, residentMegabytes } = await running;
+    rows.push([
+      `\`${line.split(" ")[0]}\``,
+      (millis / 1000).toFixed(1),
+      count(residentMegabytes),
+      count(slowestMs),
+    ]);
+  }
+  if ((await client.call(KVService.range, { key: "/app/deleted" })).count !== 1)
+    throw new Error("the undo has not brought the key back");
+  const conditions = `An archive with ${count(puts * COMPACTIONS_PER_HOUR)} routine writes of a control plane`;
+  return `${conditions}; one run with ${VERSION_AND_MACHINE}.\n\n${table(["", "seconds", "peak resident memory, MB", "slowest put, ms"], rows)}`;
+}
+
 async function archiveTable(options: Options): Promise<string> {
   await using cleanup = new AsyncDisposableStack();
   const directory = newDirectory(options.parentDir, cleanup);
@@ -177,5 +223,6 @@ export async function runHistory(names: readonly string[], options: Options): Pr
   const sections: string[] = [];
   if (names.includes("history-cost")) sections.push(await costTable(options));
   if (names.includes("history-archive")) sections.push(await archiveTable(options));
+  if (names.includes("history-changes")) sections.push(await changesTable(options));
   return sections.join("\n\n");
 }

@@ -17,7 +17,7 @@ export interface Sample {
 
 type Field = readonly [number, string | number | Uint8Array | undefined];
 
-function message(...fields: readonly Field[]): Uint8Array {
+export function message(...fields: readonly Field[]): Uint8Array {
   const writer = new WireWriter();
   for (const [number, value] of fields) {
     if (value === undefined) continue;
