@@ -6,6 +6,8 @@ const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unk
 
 /** Parses JSON; whole numbers that are not exact as a `number` become a `bigint`. */
 export function parseExactJson(text: string): unknown {
+  // A reviver makes parsing ten times slower.
+  if (!/\d{16}/.test(text)) return JSON.parse(text);
   return (JSON.parse as Parse)(text, (_key, value, { source = "" }) => {
     if (typeof value !== "number" || Number.isSafeInteger(value)) return value;
     return /^-?\d+$/.test(source) ? BigInt(source) : value;

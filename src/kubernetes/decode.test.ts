@@ -4,7 +4,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { exactJson } from "../base/exact-json.ts";
-import { decodeKubernetes, kubernetesText } from "./decode.ts";
+import { decodeKubernetes, differsOnlyInStatus, kubernetesText } from "./decode.ts";
+import { StoredObject } from "./stored-object.ts";
 
 /** Objects written into etcd by Kubernetes' own serializer, with their JSON from Go's encoder. */
 const fixture = join(
@@ -74,4 +75,15 @@ test("anything else, and what is corrupted, stays as it is", () => {
     expect(decodeKubernetes(value)).toBeUndefined();
     expect(kubernetesText(value)).toBe(value);
   }
+});
+
+test("the bytes show whether a write has changed only the status", () => {
+  const value = Buffer.from(objects[0]?.stored ?? "", "base64");
+  const pod = StoredObject.of("/registry/pods/default/web", value);
+  const isOnlyStatus = (path: string) =>
+    differsOnlyInStatus(value, pod?.with({ [path]: "x" }) ?? value);
+  const status = Buffer.from(value.toString("latin1").replace("Running", "Pending"), "latin1");
+  expect([status.equals(value), differsOnlyInStatus(value, status)]).toEqual([false, true]);
+  expect(["spec.nodeName", "metadata.uid"].map(isOnlyStatus)).toEqual([false, false]);
+  expect(differsOnlyInStatus(value, value.subarray(0, 40))).toBe(false);
 });

@@ -6,6 +6,7 @@
 
 import { decode as decodeCbor } from "cborg";
 import { decodeBytes } from "../base/byte-text.ts";
+import { equalBytes } from "../base/bytes.ts";
 import { exactJson, parseExactJson } from "../base/exact-json.ts";
 import { WireError, WireReader } from "../base/wire-reader.ts";
 import { type FieldRow, fieldTables } from "./field-tables.ts";
@@ -20,6 +21,9 @@ const CBOR = Buffer.of(0xd9, 0xd9, 0xf7);
 export const UNDECODED = "undecodedBase64";
 /** Each level of unknown messages reads the bytes of all deeper ones. */
 const UNKNOWN_DEPTH_MAX = 32;
+
+const METADATA_FIELD = 1;
+const MANAGED_FIELDS_FIELD = 17;
 
 const VARINT = 0;
 const FIXED64 = 1;
@@ -76,7 +80,7 @@ function encryption(bytes: Buffer): string {
 }
 
 /** The envelope of every object: its type, then its bytes. */
-function stored(reader: WireReader, isBrief: boolean): Members {
+function envelope(reader: WireReader) {
   let type: Members = {};
   let raw: WireReader | undefined;
   while (reader.position < reader.end) {
@@ -85,10 +89,45 @@ function stored(reader: WireReader, isBrief: boolean): Members {
     else if (tag >>> 3 === 2) raw = reader.wrapped();
     else reader.skip(tag);
   }
+  return { type, raw };
+}
+
+function stored(reader: WireReader, isBrief: boolean): Members {
+  const { type, raw } = envelope(reader);
   const known = knownRows(String(type["apiVersion"]), String(type["kind"]));
   const all = known ?? (raw && hasMetadata(raw) ? METADATA_ONLY : []);
   const rows = isBrief ? retyped(all, OBJECT_META, BRIEF_META) : all;
   return { kind: type["kind"], apiVersion: type["apiVersion"], ...(raw && message(raw, rows)) };
+}
+
+/**
+ * Whether two versions of a built-in object differ only in their status, and in the metadata that records a
+ * write. That is most of what a cluster writes, and far cheaper to see in the bytes than after decoding.
+ */
+export function differsOnlyInStatus(one: Uint8Array, other: Uint8Array): boolean {
+  const [ones, others] = [one, other].map((value) => attempt(() => fieldsOutsideStatus(value)));
+  if (ones === undefined || ones.length !== others?.length) return false;
+  return ones.every((bytes, at) => equalBytes(bytes, others[at] as Uint8Array));
+}
+
+function fieldsOutsideStatus(value: Uint8Array): Uint8Array[] | undefined {
+  if (!PROTOBUF.equals(value.subarray(0, PROTOBUF.length))) return undefined;
+  const { type, raw } = envelope(new WireReader(value, PROTOBUF.length));
+  const rows = knownRows(String(type["apiVersion"]), String(type["kind"]));
+  const status = rows?.find(([, name]) => name === "status")?.[0];
+  if (raw === undefined || status === undefined) return undefined;
+  const fields: Uint8Array[] = [];
+  const add = (reader: WireReader, omitted: number, nested?: number): void => {
+    while (reader.position < reader.end) {
+      const [start, tag] = [reader.position, reader.tag()];
+      if (tag >>> 3 === nested) add(reader.nested(), MANAGED_FIELDS_FIELD);
+      else reader.skip(tag);
+      if (tag >>> 3 !== nested && tag >>> 3 !== omitted)
+        fields.push(value.subarray(start, reader.position));
+    }
+  };
+  add(raw, status, METADATA_FIELD);
+  return fields;
 }
 
 function knownRows(apiVersion: string, kind: string): readonly FieldRow[] | undefined {
@@ -109,7 +148,7 @@ const SKIPPED = "skipped";
 let briefMeta: readonly FieldRow[] | undefined;
 
 /** By convention, also in the kinds of OpenShift and of other API servers. */
-const METADATA_ONLY: readonly FieldRow[] = [[1, "metadata", OBJECT_META, "one", 0]];
+const METADATA_ONLY: readonly FieldRow[] = [[METADATA_FIELD, "metadata", OBJECT_META, "one", 0]];
 
 function hasMetadata({ buffer, position, end }: WireReader): boolean {
   return attempt(() => message(new WireReader(buffer, position, end), METADATA_ONLY)) !== undefined;
