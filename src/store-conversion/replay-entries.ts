@@ -22,12 +22,12 @@ export class EntryReplayer {
   readonly #backend: Backend;
   readonly #applier: Applier;
 
-  constructor(backend: Backend) {
+  constructor(backend: Backend, keepsHistory = true) {
     // Only entries of etcd 3.4 carry passwords.
     const auth = new AuthStore(backend, {
       hashPassword: (password) => hashPassword(password, BCRYPT_COST),
     });
-    this.store = new MvccStore(backend, { compactionHashes: false });
+    this.store = new MvccStore(backend, { compactionHashes: false, keepsHistory });
     this.#backend = backend;
     this.#applier = new Applier(this.store, backend, new ClusterMembership(backend), { auth });
   }

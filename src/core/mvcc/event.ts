@@ -17,6 +17,8 @@ export interface StoredEvent {
   readonly sub: number;
   /** The revision that made the key; equal to `main` for a new key, 0 for a delete. */
   readonly createRevision: number;
+  /** Only from a store without history: the encoded pair that the change has replaced. */
+  readonly replaced?: Uint8Array | undefined;
 }
 
 abstract class RowEvent implements StoredEvent {

@@ -2,7 +2,7 @@
 
 import { KeyValue } from "../../api/gen/mvccpb.ts";
 import { binaryString } from "../../base/binary-string.ts";
-import { compareBytes, copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
+import { compareBytes, copyBytes, EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { invariant } from "../../base/invariant.ts";
 import { isEditable } from "../../kubernetes/object-key.ts";
@@ -37,7 +37,9 @@ export interface StepQuery extends Span {
 export class ArchiveCursor {
   readonly #disk: Disk;
   readonly #report: ReportProgress;
-  #opened: { readonly replay: Replay; readonly source: ArchiveSource } | undefined;
+  #opened:
+    | { readonly replay: Replay; readonly source: ArchiveSource; readonly directory: string }
+    | undefined;
   /** The keys whose previous pair has been returned. */
   readonly #seen = new Set<string>();
 
@@ -53,7 +55,7 @@ export class ArchiveCursor {
     const { replay, target } = await openReplay(this.#disk, source, directory, this.#report, {
       isTemporary: true,
     });
-    this.#opened = { replay, source };
+    this.#opened = { replay, source, directory };
     return target;
   }
 
@@ -65,8 +67,8 @@ export class ArchiveCursor {
   }
 
   /** The first pairs of a span; none at its end. */
-  pairs({ key, end }: Span, keysOnly: boolean): KeyValue[] {
-    const { store, reached } = this.#open.replay;
+  async pairs({ key, end }: Span, keysOnly: boolean): Promise<KeyValue[]> {
+    const { store, reached } = await this.#atReached();
     const options = { revision: reached.revision, keysOnly, holds: false };
     const reader = store.reader(key, end ?? NO_END, options);
     invariant(typeof reader === "object", "a replay has the revision that it has reached");
@@ -78,8 +80,8 @@ export class ArchiveCursor {
     return [];
   }
 
-  lastPut(): KeyValue | undefined {
-    const event = this.#open.replay.lastPut;
+  async lastPut(): Promise<KeyValue | undefined> {
+    const event = (await this.#atReached()).lastPut;
     return event && pairOf(event.kv);
   }
 
@@ -87,13 +89,15 @@ export class ArchiveCursor {
   async step({ key: from, end, until, content: wanted, skipped }: StepQuery) {
     const { replay } = this.#open;
     const events: KeyEvent[] = [];
-    const take: TakeEvent = ({ key, kind, kv: bytes, main }, { unixMs, earliestMs }) => {
+    const take: TakeEvent = ({ key, kind, kv: bytes, main, replaced }, { unixMs, earliestMs }) => {
       if (compareBytes(key, from) < 0 || (end && compareBytes(key, end) >= 0)) return;
       const content = skipped?.test(binaryString(key)) ? "keys" : wanted;
       const kv = content === "values" || content === "both" ? pairOf(bytes) : withoutValue(bytes);
       const isWanted = content === "both" || (content === "previous" && this.#needsPrevious(key));
-      const earlier = isWanted ? replay.store.getAt(key, main - 1) : undefined;
-      const previous = earlier && pairOf(earlier);
+      let previous = isWanted && replaced ? pairOf(replaced) : undefined;
+      // As in a watch, it is the pair from before the transaction.
+      if (previous?.modRevision === main)
+        previous = events.findLast((each) => equalBytes(each.kv.key, key))?.previous;
       const isLate = earliestMs !== undefined;
       events.push({ kv, previous, isDeleted: kind === "delete", timeMs: unixMs, isLate });
     };
@@ -106,6 +110,15 @@ export class ArchiveCursor {
   latestRevisionAt(target: Target): Promise<number> {
     const { replay, source } = this.#open;
     return latestRevisionAt(this.#disk, { ...source, target }, replay.reached);
+  }
+
+  /** A segment that has failed its check may be applied in part, and the store has no earlier revision. */
+  async #atReached(): Promise<Replay> {
+    const { replay, source, directory } = this.#open;
+    const { revision } = replay.reached;
+    if (replay.store.currentRevision !== revision)
+      await this.open({ ...source, target: { kind: "revision", revision } }, directory);
+    return this.#open.replay;
   }
 
   #needsPrevious(key: Uint8Array): boolean {

@@ -69,7 +69,8 @@ export async function replayArchive(
 
 /**
  * Replays to the target in a new directory. The caller can continue the replay, and closes it.
- * @param isTemporary whether the store loses its name once it is open, so that not even a kill leaves it
+ * @param isTemporary whether the store loses its name once it is open, so that not even a kill leaves it.
+ * Such a store has only its newest revision.
  */
 export async function openReplay(
   disk: Disk,
@@ -82,7 +83,7 @@ export async function openReplay(
   const backend = await openLmdbBackend(directory);
   try {
     if (isTemporary) disk.removeFile(join(directory, lmdbFormat.DATA_FILE));
-    const replay = new Replay(backend, chain, source.catalog, report);
+    const replay = new Replay(backend, chain, source.catalog, report, !isTemporary);
     let step: Awaited<ReturnType<Replay["step"]>>;
     do step = await replay.step(source.target);
     while (step === "more");
@@ -160,19 +161,27 @@ export class Replay {
   readonly #replayer: EntryReplayer;
   readonly #catalog: Catalog;
   readonly #report: ReportProgress;
+  readonly #keepsHistory: boolean;
   #at: Applied;
   #lastPut: StoredEvent | undefined;
   /** About the revision of a target time, for the progress. */
   #end = { unixMs: Infinity, revision: Infinity };
   #committed: Promise<unknown> = Promise.resolve();
 
-  constructor(backend: Backend, chain: Chain, catalog: Catalog, report: ReportProgress) {
+  constructor(
+    backend: Backend,
+    chain: Chain,
+    catalog: Catalog,
+    report: ReportProgress,
+    keepsHistory: boolean,
+  ) {
+    this.#keepsHistory = keepsHistory;
     backend.limitBuffer(BUFFER_BYTES_MAX);
     this.#backend = backend;
     this.#chain = chain;
     this.#catalog = catalog;
     this.#report = report;
-    this.#replayer = new EntryReplayer(backend);
+    this.#replayer = new EntryReplayer(backend, keepsHistory);
     this.#at = chain.start;
   }
 
@@ -246,7 +255,7 @@ export class Replay {
       const revision = store.currentRevision;
       if (mark?.index === entry.index && marks[next++]?.revision !== revision)
         return `${file.path} has revision ${mark.revision} where its replay gives ${revision}`;
-      if (store.isCompacting) await this.#compact();
+      if (store.isCompacting && this.#keepsHistory) await this.#compact();
       if (this.#backend.wantsCommit) await this.#commit();
       if (revision < untilRevision && entry !== entries.at(-1)) continue;
       const { index, term } = entry;
