@@ -102,7 +102,7 @@ test.each<[string, (backend: Backend) => void, string]>([
 test.each([
   ["the current value", 9, 0],
   ["the value at a revision", 4, 4],
-  ["a link to an earlier value", 9, 8],
+  ["a link to an earlier value", 8, 4],
 ])("a read fails if the row with %s is missing", (_name, missing, revision) => {
   const { backend, store } = opened();
   backend.delete("key", encodeRevision(missing, 0, false));

@@ -11,7 +11,7 @@ import { compareBytes, equalBytes } from "../../base/bytes.ts";
 import { isRevisionKey, mainOf, TOMBSTONE_BYTES } from "../../base/revision-key.ts";
 import { WireError } from "../../base/wire-reader.ts";
 import { etcdValue, type LooseLeaves, looseValue } from "../../core/backend/index.ts";
-import { Head, KvView } from "../../core/mvcc/index.ts";
+import { FLAG_FIRST_GENERATION, Head, KvView } from "../../core/mvcc/index.ts";
 import type { KeySpan } from "./losses.ts";
 
 interface Copy {
@@ -89,7 +89,7 @@ export function eachLooseEntry(store: LooseLeaves, visit: (entry: LooseEntry) =>
     const page = store.load(leaf);
     for (let at = 0; at < page.count; at++) {
       const row = looseValue(page, at);
-      if (row === undefined || row[0] !== 0) continue;
+      if (row === undefined || (row[0] !== 0 && row[0] !== FLAG_FIRST_GENERATION)) continue;
       head.read(row, 0);
       const { keyValueStart: start, sub } = head;
       const pair = parsed(row.subarray(start));
