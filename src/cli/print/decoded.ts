@@ -4,9 +4,10 @@ import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { exactJson } from "../../base/exact-json.ts";
 import { decodeKubernetes, kubernetesText } from "../../kubernetes/decode.ts";
 import { answerTree, type Spell, textOrBytes } from "./answer-tree.ts";
-import { jsonPrinter } from "./json.ts";
+import { jsonPrinter, rangeLine } from "./json.ts";
 import type { Printer, PrintOptions } from "./printable.ts";
 import { createPrinter, type Format } from "./printer.ts";
+import { asJsonPart } from "./range-parts.ts";
 
 /** A printer that decodes the objects of Kubernetes: in JSON and YAML as part of the answer. */
 export async function decodedPrinter(format: Format, options: PrintOptions): Promise<Printer> {
@@ -19,7 +20,7 @@ export async function decodedPrinter(format: Format, options: PrintOptions): Pro
     const spell = spellObject((bytes) => Buffer.from(bytes).toString("base64"));
     const print = (text: string): string => `${exactJson(answerTree(text, spell))}\n`;
     return {
-      get: (answer) => print(String(json.get?.(answer))),
+      get: (part) => asJsonPart(print(rangeLine(part)), part),
       watch: (answer) => print(String(json.watch?.(answer))),
     };
   }

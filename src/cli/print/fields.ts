@@ -11,7 +11,6 @@ import type {
   LeaseTimeToLiveResponse,
   MemberListResponse,
   PutResponse,
-  RangeResponse,
   ResponseHeader,
   ResponseOp,
   TxnResponse,
@@ -30,6 +29,7 @@ import type {
   Printer,
   PrintOptions,
 } from "./printable.ts";
+import type { RangePart } from "./range-parts.ts";
 
 /** `"Name" : value` lines. */
 export function fieldsPrinter(options: PrintOptions): Printer {
@@ -101,12 +101,11 @@ class FieldsOutput {
     ].join("");
   }
 
-  range(response: RangeResponse): string[] {
+  range(response: RangePart): string[] {
     return [
-      this.header(response.header),
+      response.hasEarlier ? "" : this.header(response.header),
       ...response.kvs.map((kv) => this.#pair("", kv)),
-      line("More", response.more),
-      line("Count", response.count),
+      response.hasLater ? "" : line("More", response.more) + line("Count", response.count),
     ];
   }
 

@@ -31,6 +31,7 @@ import {
 } from "./json-text.ts";
 import { longText } from "./long-text.ts";
 import type { EndpointHealth, Printer, PrintOptions } from "./printable.ts";
+import { asJsonPart } from "./range-parts.ts";
 
 /**
  * One compact line per answer: names of the wire format, numbers unquoted, bytes in base64; `hex`
@@ -40,7 +41,7 @@ export function jsonPrinter({ hex, textCharsMax }: PrintOptions): Printer {
   const long = (parts: readonly string[]): string | Uint8Array =>
     longText([...parts, "\n"], textCharsMax);
   return {
-    get: (response) => long(range(response)),
+    get: (part) => asJsonPart(rangeLine(part), part),
     put: (response) => `${put(response)}\n`,
     del: (response) => long(del(response)),
     txn: (response) => long(txn(response)),
@@ -123,6 +124,10 @@ function pair(kv: KeyValue): string {
 
 function optionalPair(key: string, kv: KeyValue | undefined): JsonMember {
   return kv === undefined ? undefined : `"${key}":${pair(kv)}`;
+}
+
+export function rangeLine(response: RangeResponse): string {
+  return `${range(response).join("")}\n`;
 }
 
 function range(response: RangeResponse): string[] {

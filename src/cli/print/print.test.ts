@@ -11,9 +11,11 @@ import {
 import { Event, KeyValue } from "../../api/gen/mvccpb.ts";
 import { siBytes } from "../../base/si-bytes.ts";
 import { statusColumns } from "./columns.ts";
+import { decodedPrinter } from "./decoded.ts";
 import { jsonString } from "./json-text.ts";
 import type { Print } from "./printable.ts";
 import { createPrinter } from "./printer.ts";
+import { type RangePart, rangeParts } from "./range-parts.ts";
 import { drawTable } from "./table.ts";
 
 test.each([
@@ -86,9 +88,29 @@ describe.each(["json", "fields"] as const)("%s longer than a string", (format) =
       expect(output).toBeInstanceOf(Uint8Array);
       expect(String(output)).toBe(print?.(answer));
     };
-    check(whole.get, pieces.get, responseRange);
     check(whole.del, pieces.del, responseDeleteRange);
     check(whole.txn, pieces.txn, response);
     check(whole.watch, pieces.watch, watched);
   });
 });
+
+test.each(["simple", "fields", "json", "protobuf", "yaml"] as const)(
+  "the parts of a list give the same %s output as the whole, also decoded",
+  async (format) => {
+    const kvs = [..."abcde"].map((key) => ({
+      key: Buffer.from(key),
+      value: Buffer.from('{"a":1}'),
+    }));
+    const whole = RangeResponse.decode(
+      RangeResponse.encode({ header: { revision: 7 }, kvs, more: true, count: 9 }),
+    );
+    const options = { hex: false, valueOnly: false };
+    for (const { get } of [
+      await createPrinter(format, options),
+      await decodedPrinter(format, options),
+    ]) {
+      const bytes = (part: RangePart) => Buffer.from(get?.(part) ?? "");
+      expect(Buffer.concat([...rangeParts(whole, 10)].map(bytes))).toEqual(bytes(whole));
+    }
+  },
+);

@@ -21,12 +21,12 @@ import type {
   MemberUpdateResponse,
   MoveLeaderResponse,
   PutResponse,
-  RangeResponse,
   ResponseHeader,
   StatusResponse,
   TxnResponse,
   WatchResponse,
 } from "../../api/gen/etcdserverpb.ts";
+import type { RangePart } from "./range-parts.ts";
 
 /** The health of one endpoint; `took` is a Go duration, `error` is empty if it is healthy. */
 export interface EndpointHealth {
@@ -95,7 +95,7 @@ export type Print<T> = (value: T) => string | Uint8Array;
  * that answer.
  */
 export interface Printer {
-  readonly get?: Print<RangeResponse>;
+  readonly get?: Print<RangePart>;
   readonly put?: Print<PutResponse>;
   readonly del?: Print<DeleteRangeResponse>;
   readonly txn?: Print<TxnResponse>;

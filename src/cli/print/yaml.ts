@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { answerTree, type Spell, textOrBytes } from "./answer-tree.ts";
-import { jsonPrinter } from "./json.ts";
+import { jsonPrinter, rangeLine } from "./json.ts";
 import type { Printer, PrintOptions } from "./printable.ts";
 import { yamlText } from "./yaml-text.ts";
 
@@ -16,5 +16,7 @@ export function yamlPrinter(options: PrintOptions, spell: Spell = textOrBytes): 
       start + yamlText(answerTree(String(print(answer)), spell));
     return [name, toYaml];
   });
-  return Object.fromEntries(printers) as Printer;
+  const get: Printer["get"] = (part) =>
+    yamlText(answerTree(rangeLine(part), spell)).slice(part.hasEarlier ? "kvs:\n".length : 0);
+  return { ...(Object.fromEntries(printers) as Printer), get };
 }

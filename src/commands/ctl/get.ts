@@ -9,6 +9,7 @@ import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { rejectExtraWords } from "../../cli/flags/ignored-input.ts";
 import { decodeFlag, storedKeyFlags } from "../../cli/flags/key-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
+import { rangeParts } from "../../cli/print/range-parts.ts";
 import { isInteractive } from "../../cli/terminal/interactive.ts";
 import { rangeStream } from "../../client/index.ts";
 
@@ -78,7 +79,8 @@ async function run(call: Call): Promise<number> {
   if (valueOnly && session.format !== "simple") {
     throw badArguments("print-value-only is only for `--write-out=simple`");
   }
-  printAnswer(terminal, session.format, session.printer.get, response);
+  for (const part of rangeParts(response))
+    printAnswer(terminal, session.format, session.printer.get, part);
   if (isInteractive(call) && !isStored && response.count === 0 && !request.rangeEnd?.length)
     await (await import("../../cli/keys/prefix-hint.ts")).tellOfPrefix(call, session, request);
   return ExitCode.success;
