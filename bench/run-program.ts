@@ -23,17 +23,21 @@ function residentMegabytes(pid: number | undefined): number {
   }
 }
 
-/** Runs a program; if it fails, throws an error with its output. */
+/**
+ * Runs a program; if it fails, throws an error with its output.
+ * @param output the descriptor of a file for its standard output
+ */
 export async function runProgram(
   words: readonly string[],
   started?: (child: ChildProcess) => void,
+  output: number | "ignore" = "ignore",
 ): Promise<ProgramRun> {
   const [program = "", ...rest] = words;
   const startMs = performance.now();
-  const child = spawn(program, rest, { stdio: ["ignore", "ignore", "pipe"] });
+  const child = spawn(program, rest, { stdio: ["ignore", output, "pipe"] });
   started?.(child);
   let log = "";
-  child.stderr.on("data", (bytes: Buffer) => {
+  child.stderr?.on("data", (bytes: Buffer) => {
     log += bytes;
   });
   const ended = Promise.withResolvers<number | null>();

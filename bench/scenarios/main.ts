@@ -10,6 +10,11 @@ import { balancedOrder, sum } from "../statistics.ts";
 import { clientThreads } from "./client-threads.ts";
 import { ctlGet } from "./ctl-get.ts";
 import { putFlood } from "./flood.ts";
+import { jsonGateway } from "./interfaces/json-gateway.ts";
+import { library } from "./interfaces/library.ts";
+import { oldRevision } from "./interfaces/old-revision.ts";
+import { proxy } from "./interfaces/proxy.ts";
+import { commandLine, offlineTools } from "./interfaces/tools.ts";
 import { largeStore } from "./large-store.ts";
 import { maintenance } from "./maintenance.ts";
 import { memory } from "./memory.ts";
@@ -27,6 +32,12 @@ const SCENARIOS: readonly Scenario[] = [
   oldCluster,
   clientThreads,
   ctlGet,
+  commandLine,
+  offlineTools,
+  jsonGateway,
+  proxy,
+  library,
+  oldRevision,
   ...slowDisks,
 ];
 const SECONDS = { full: 1.5, smoke: 0.03 };
