@@ -89,8 +89,9 @@ test.for<[string, ((own: bigint) => Entry) | undefined]>([
 
 test.for([
   { own: ["b", "c"], foreign: [], isRefused: true },
-  { own: ["b"], foreign: [], isRefused: false },
-  { own: ["a", "b"], foreign: ["c"], isRefused: false },
+  { own: ["b"], foreign: [], isRefused: true },
+  { own: [], foreign: [], isRefused: false },
+  { own: ["a"], foreign: ["b", "c"], isRefused: false },
 ])("with $own in its cluster and $foreign in another, refused: $isRefused", async (running) => {
   const log = openLogOfThree(new SimDisk(), LAST);
   const { clusterId } = decodeMetadata(log.metadata);
