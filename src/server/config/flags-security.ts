@@ -43,6 +43,11 @@ export const securityFlags: readonly FlagRow[] = [
     "Certificate revocation list for client certificates.",
     { yaml: "client-transport-security.crl-file" },
   ),
+  // etcd has the key, but no flag.
+  row("client-cert-allowed-cn", "strings", "", "security", "CommonNames accepted from clients.", {
+    isOwn: true,
+    yaml: "client-transport-security.allowed-cn",
+  }),
   row(
     "client-cert-allowed-hostname",
     "strings",

@@ -15,6 +15,7 @@ const PROTECTIONS: Readonly<Record<string, readonly string[]>> = {
   "client-cert-auth": ["trusted-ca-file"],
   "trusted-ca-file": [],
   "client-crl-file": [],
+  "client-cert-allowed-cn": [],
   "client-cert-allowed-hostname": [],
   "peer-client-cert-auth": ["peer-trusted-ca-file"],
   "peer-trusted-ca-file": [],

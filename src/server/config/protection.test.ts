@@ -69,6 +69,11 @@ test.each(["archive:", "audit-log:", 'audit-log: ""', "backup-command:"])(
   },
 );
 
+test("the client section restricts common names, as in etcd", () => {
+  const { config } = withFile(`${CLIENTS}: { allowed-cn: [app] }`);
+  expect(config?.clientTls.allowedNames).toEqual(["app"]);
+});
+
 test("recipients may be a list, and a read prefix with a wildcard gets a warning", () => {
   const { config, warnings } = withFile(
     `backup-recipients: [${RECIPIENT}]\naudit-log: a\naudit-log-read-prefixes: /secrets/*`,

@@ -139,7 +139,7 @@ export function readTls(settings: Settings): {
       ...filesOf(settings, ""),
       crlFile: settings.text("client-crl-file"),
       clientCertAuth: settings.bool("client-cert-auth"),
-      allowedNames: [],
+      allowedNames: settings.list("client-cert-allowed-cn"),
       allowedHosts: settings.list("client-cert-allowed-hostname"),
       // Clients come from anywhere; only members have fixed addresses.
       skipsAddressCheck: true,

@@ -90,6 +90,17 @@ test.each([
   expect([await ask(peerUrl, alice), await ask(peerUrl, own)]).toEqual(["200", undefined]);
 });
 
+test("allowed-cn of the client port lets in whom it names", async () => {
+  const { clientUrl } = await startMember(
+    "--listen-client-urls=https://127.0.0.1:0",
+    `--cert-file=${own.certFile}`,
+    `--key-file=${own.keyFile}`,
+    `--trusted-ca-file=${authority.caFile}`,
+    "--client-cert-allowed-cn=alice",
+  );
+  expect([await ask(clientUrl, alice), await ask(clientUrl, own)]).toEqual(["200", undefined]);
+});
+
 test("--peer-crl-file keeps out whose certificate is revoked", async () => {
   const list = await authority.revoke([alice.serialNumber]);
   const { peerUrl } = await startMember(...demanding(), `--peer-crl-file=${list}`);

@@ -116,6 +116,7 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "key-file": [`${cases}/tls.test.ts`, "O-tls-1 "],
   "client-cert-auth": ["test/integration/e2e/json-gateway.test.ts", "whoever calls"],
   "client-crl-file": [`${cases}/tls.test.ts`, "O-tls-4"],
+  "client-cert-allowed-cn": [`${ownFlags}/peer-security.test.ts`, "allowed-cn of the client port"],
   "client-cert-allowed-hostname": [`${cases}/tls.test.ts`, "O-tls-5"],
   "trusted-ca-file": [`${cases}/tls.test.ts`, "O-tls-3"],
   "auto-tls": ["test/integration/e2e/http.test.ts", "over TLS"],
