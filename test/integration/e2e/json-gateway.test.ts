@@ -154,8 +154,12 @@ test("whoever calls is its own token or certificate, and nothing else", async ()
 });
 
 test("a web page of another origin can neither read nor write, unless --cors names it", async () => {
-  const [key, origin] = [Buffer.from("from a page").toString("base64"), "https://site.example:443"];
-  expect((await post("kv/put", { key }, { origin })).status).toBe(403);
+  const [key, origin] = [Buffer.from("from a page").toString("base64"), "https://site.example"];
+  const rejected = await post("kv/put", { key }, { origin });
+  expect([rejected.status, await rejected.text()]).toEqual([
+    403,
+    expect.stringContaining(`--cors=${origin}:443`),
+  ]);
   expect(await (await post("kv/range", { key })).json()).not.toHaveProperty("kvs");
   const socket = new WebSocket(`ws://${server.endpoint}/v3/watch`, { origin });
   expect(String((await once(socket, "error"))[0])).toContain("403");
@@ -165,7 +169,7 @@ test("a web page of another origin can neither read nor write, unless --cors nam
   expect((await once(call, "response"))[0].resume().statusCode).toBe(403);
   expect((await post("kv/put", { key }, { origin: server.url })).status).toBe(200);
 
-  const open = await start(`--cors=${origin}`);
+  const open = await start(`--cors=${origin}:443`);
   onTestFinished(() => open.dispose());
   const allowed = await fetch(`${open.url}/version`, { headers: { origin } });
   expect(allowed.headers.get("access-control-allow-origin")).toBe(origin);
