@@ -37,3 +37,14 @@ test("a peer may be silent for seconds, and wait for the answer as long as it ta
   server.close();
   expect(limits).toEqual([IDLE_MS, 0, IDLE_MS, 0]);
 });
+
+test("a request of a web page reaches no endpoint", async () => {
+  const raft: Http1Endpoint = (_, response) => respond(response, 200, "text/plain", "");
+  const server = createPeerServer(new Map([["/raft", raft]]), silentLogger).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const post = async (headers: Record<string, string>) =>
+    (await fetch(`${url}/raft`, { method: "POST", headers })).status;
+  expect([await post({}), await post({ origin: url })]).toEqual([200, 403]);
+  server.close();
+});

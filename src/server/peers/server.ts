@@ -44,6 +44,9 @@ async function answer(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
+  // A web page whose name has come to resolve to this member could propose any write. No peer sends this header.
+  if (request.headers.origin !== undefined)
+    return respondError(response, 403, "etcdx: the peer port serves no web pages");
   const [path = "/", query = ""] = (request.url ?? "/").split("?", 2);
   const endpoint = endpointOf(paths, path);
   if (endpoint === undefined) respondError(response, 404, "404 page not found");
