@@ -7,7 +7,6 @@ import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { durationFlag, type FlagValues, listFlag, textFlag } from "../../cli/flags/flag.ts";
 import { addressesOf } from "../../platform/name-resolver.ts";
 import { catchStopSignals } from "../../platform/signals.ts";
-import { systemClock } from "../../platform/system-clock.ts";
 import { hostAndPort, type Remote, Remotes, TcpGateway } from "../../server/gateway/index.ts";
 import { openFilesMax } from "../../server/telemetry/index.ts";
 import { installCrashHandler } from "./crash-handler.ts";
@@ -50,7 +49,6 @@ async function run({ values, words, terminal, environment }: Call): Promise<numb
   await refuseOwnAddress(remotes, listenAddress);
   const server = new TcpGateway({
     remotes: new Remotes(remotes, durationMs(values, "retry-delay"), Math.random),
-    clock: systemClock,
     logger,
     clientsMax: Math.max(Math.floor((openFilesMax() - FILES_RESERVED) / 2), 1),
   });

@@ -8,13 +8,13 @@ export interface Remote {
 }
 
 interface Known extends Remote {
-  downSinceMs: number | undefined;
+  isUp: boolean;
 }
 
 /**
  * Chooses the server for each connection: among the working servers with the best priority, by
  * weight, or round robin without weights. A failed server gets no clients until it is reported as
- * up. Only if none works do clients try those that have failed at least `retryMs` ago.
+ * up, unless none works: it may have returned since the last probe.
  */
 export class Remotes {
   readonly #known: readonly Known[];
@@ -24,18 +24,15 @@ export class Remotes {
 
   /** `random` returns a number from 0 up to, but excluding, 1. */
   constructor(remotes: readonly Remote[], retryMs: number, random: () => number) {
-    this.#known = remotes.map((remote) => ({ ...remote, downSinceMs: undefined }));
+    this.#known = remotes.map((remote) => ({ ...remote, isUp: true }));
     this.retryMs = retryMs;
     this.#random = random;
   }
 
-  /** Undefined if all have failed and no retry is due. */
-  pick(nowMs: number): Remote | undefined {
-    const isAnyUp = this.#known.some(({ downSinceMs }) => downSinceMs === undefined);
-    const working = this.#known.filter(
-      ({ downSinceMs }) =>
-        downSinceMs === undefined || (!isAnyUp && nowMs - downSinceMs >= this.retryMs),
-    );
+  /** Undefined if the client has tried all addresses. */
+  pick(tried: readonly string[]): Remote | undefined {
+    const untried = this.#known.filter(({ address }) => !tried.includes(address));
+    const working = untried.some(({ isUp }) => isUp) ? untried.filter(({ isUp }) => isUp) : untried;
     const best = Math.min(...working.map(({ priority }) => priority));
     const equal = working.filter(({ priority }) => priority === best);
     const total = equal.reduce((sum, { weight }) => sum + weight, 0);
@@ -48,15 +45,11 @@ export class Remotes {
   }
 
   /** Called after each client's attempt to connect, and a successful probe. True if the server's state has changed. */
-  report(address: string, isUp: boolean, nowMs: number): boolean {
+  report(address: string, isUp: boolean): boolean {
     const remote = this.#known.find((known) => known.address === address);
     if (remote === undefined) return false;
-    const wasUp = remote.downSinceMs === undefined;
-    remote.downSinceMs = isUp ? undefined : nowMs;
+    const wasUp = remote.isUp;
+    remote.isUp = isUp;
     return wasUp !== isUp;
-  }
-
-  get size(): number {
-    return this.#known.length;
   }
 }

@@ -5,7 +5,6 @@ import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { afterEach, expect, test } from "vitest";
 import { freePort } from "../../../test/support/harness/free-port.ts";
 import { type Logger, silentLogger } from "../../base/contracts/logger.ts";
-import { systemClock } from "../../platform/system-clock.ts";
 import { Remotes } from "./remotes.ts";
 import { TcpGateway } from "./tcp-gateway.ts";
 
@@ -28,7 +27,7 @@ async function speaker(name: string, port = 0): Promise<string> {
 }
 
 async function gatewayTo(remotes: Remotes, logger = silentLogger): Promise<number> {
-  const options = { remotes, clock: systemClock, logger, clientsMax: 100 };
+  const options = { remotes, logger, clientsMax: 100 };
   const gateway = new TcpGateway(options);
   closers.push(() => gateway.close());
   return gateway.listen("127.0.0.1:0");
@@ -87,16 +86,23 @@ test("priority comes before weight, and clients try a failed server again only i
   let chance = 0;
   const servers = [remote("far", 2, 100), remote("light", 1, 1), remote("heavy", 1, 3)];
   const remotes = new Remotes(servers, 1000, () => chance);
-  const pickAt = (nowMs: number, value = 0): string | undefined => {
+  const pick = (value = 0, ...tried: string[]): string | undefined => {
     chance = value;
-    return remotes.pick(nowMs)?.address;
+    return remotes.pick(tried)?.address;
   };
-  expect([pickAt(0), pickAt(0, 0.3), pickAt(0, 0.99)]).toEqual(["light", "heavy", "heavy"]);
-  expect(remotes.report("light", false, 0)).toBe(true);
-  remotes.report("heavy", false, 500);
-  expect([pickAt(900), pickAt(1000), pickAt(1600, 0.5)]).toEqual(["far", "far", "far"]);
-  remotes.report("far", false, 900);
-  remotes.report("light", false, 1600);
-  remotes.report("heavy", false, 1600);
-  expect([pickAt(1700), pickAt(1900)]).toEqual([undefined, "far"]);
+  expect([pick(), pick(0.3), pick(0.99)]).toEqual(["light", "heavy", "heavy"]);
+  expect(remotes.report("light", false)).toBe(true);
+  remotes.report("heavy", false);
+  expect([pick(), pick(0.5)]).toEqual(["far", "far"]);
+  remotes.report("far", false);
+  expect([pick(), pick(0, "light", "heavy")]).toEqual(["light", "far"]);
+  expect(pick(0, "light", "heavy", "far")).toBeUndefined();
+});
+
+test("the only server gets clients as soon as it has restarted", async () => {
+  const later = await freePort();
+  const port = await gatewayTo(equal(`127.0.0.1:${later}`));
+  expect(await say(port, "a")).toBe("");
+  await speaker("only", later);
+  expect(await say(port, "b")).toBe("only: b");
 });

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { connect, type Socket } from "node:net";
-import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { invariant } from "../../base/invariant.ts";
 import { systemErrorText } from "../../base/system-error.ts";
@@ -19,7 +18,6 @@ const PROBE_DELAY_MS_MIN = 100;
 
 export interface TcpGatewayOptions {
   readonly remotes: Remotes;
-  readonly clock: Clock;
   readonly logger: Logger;
   /** Maximum number of clients; each takes two open files. Further ones are refused. */
   readonly clientsMax: number;
@@ -67,18 +65,20 @@ export class TcpGateway {
 
   /** Tries one server after another, each at most once. */
   async #dial(client: Socket): Promise<Socket | undefined> {
-    const { remotes, clock, logger } = this.#options;
-    for (let tries = 0; tries < remotes.size && !client.destroyed; tries++) {
-      const remote = remotes.pick(clock.monotonicMs());
+    const { remotes, logger } = this.#options;
+    const tried: string[] = [];
+    while (!client.destroyed) {
+      const remote = remotes.pick(tried);
       if (remote === undefined) break;
       const { address } = remote;
+      tried.push(address);
       try {
         const server = await this.#open(address);
         this.#activate(address);
         return server;
       } catch (error) {
         const fields = { address, error: systemErrorText(error) };
-        if (remotes.report(address, false, clock.monotonicMs())) {
+        if (remotes.report(address, false)) {
           logger.log("warn", CALLER, "deactivated endpoint", fields);
           this.#probeLater(address);
         }
@@ -88,8 +88,8 @@ export class TcpGateway {
   }
 
   #activate(address: string): void {
-    const { remotes, clock, logger } = this.#options;
-    if (!remotes.report(address, true, clock.monotonicMs())) return;
+    const { remotes, logger } = this.#options;
+    if (!remotes.report(address, true)) return;
     clearTimeout(this.#probes.get(address));
     this.#probes.delete(address);
     logger.log("info", CALLER, "activated", { address });
