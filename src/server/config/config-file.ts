@@ -19,7 +19,7 @@ export interface ConfigFile {
   readonly keys: readonly string[];
   /** Dotted paths of unknown keys. */
   readonly unknown: readonly string[];
-  /** The unknown keys whose value is neither blank nor false. */
+  /** The unknown keys, also within unknown sections, whose value is neither blank nor false. */
   readonly unknownInUse: readonly string[];
   /** Dotted paths of known keys without a value. */
   readonly blank: readonly string[];
@@ -203,11 +203,18 @@ function readSection(object: JsonObject, path: string, reading: Reading): void {
     const row = rowsByKey.get(full) ?? reading.removed.find(({ yaml }) => yaml === full);
     if (row === undefined && !sections.has(full)) {
       reading.unknown.push(full);
-      if (Array.isArray(value) ? value.length > 0 : value) reading.unknownInUse.push(full);
+      reading.unknownInUse.push(...keysInUse(full, value));
     } else if (value === null) reading.blank.push(full);
     else if (row === undefined) reading.attempt(() => readInner(full, value, reading));
     else reading.attempt(() => setValue(row, full, value, reading.values));
   }
+}
+
+function keysInUse(path: string, value: Json): string[] {
+  if (!isObject(value)) return (Array.isArray(value) ? value.length > 0 : value) ? [path] : [];
+  return Object.entries(value).flatMap(([key, inner]) =>
+    keysInUse(`${path}.${key}`.toLowerCase(), inner ?? null),
+  );
 }
 
 function readInner(path: string, value: Json, reading: Reading): void {

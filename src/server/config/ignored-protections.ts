@@ -44,10 +44,15 @@ function isMissing({ name }: FlagRow, settings: Settings): boolean {
   return !rows.some((row) => isOn(row, settings.value(row.name)));
 }
 
-/** The option that an unknown key names by its flag, or misspells. */
+/** The option that an unknown key names by its flag or by the end of it, or misspells. */
 function optionMeantBy(key: string): FlagRow | undefined {
-  const named = flagTable.find(({ name }) => name === key.split(".").at(-1));
-  const nearest = named?.yaml ?? nearestWord(key, KEYS);
+  const last = key.split(".").at(-1) ?? "";
+  const named = flagTable.filter(
+    ({ name }) => name === last || (last.includes("-") && name.endsWith(`-${last}`)),
+  );
+  // Both ports have most of these options.
+  const ofPort = named.find(({ name }) => name.startsWith("peer-") === key.includes("peer-"));
+  const nearest = (ofPort ?? named[0])?.yaml ?? nearestWord(key, KEYS);
   return nearest === undefined ? undefined : flagTable.find(({ yaml }) => yaml === nearest);
 }
 

@@ -17,6 +17,11 @@ test.each([
   ["peer-cert-allowed-cn: [member]", "peer-transport-security.allowed-cn"],
   [`${CLIENTS}: { client-crl-file: revoked }`, `${CLIENTS}.crl-file`],
   [`${CLIENTS}: { trusted-ca-fle: ca }`, `${CLIENTS}.trusted-ca-file`],
+  [`${CLIENTS}: { ca-file: ca }`, `${CLIENTS}.trusted-ca-file`],
+  ["crl-file: revoked", `${CLIENTS}.crl-file`],
+  ["client-transport-securty: { client-cert-auth: true }", `${CLIENTS}.client-cert-auth`],
+  ["peer-security: { trusted-ca-file: ca }", "peer-transport-security.trusted-ca-file"],
+  ["peer-transport-security: { cert-allowed-cn: [a] }", "peer-transport-security.allowed-cn"],
   [`backup-recipient: ${RECIPIENT}`, "backup-recipients"],
 ])("the misplaced protection %s prevents a start", (text, key) => {
   expect(withFile(text).problems).toEqual([expect.stringContaining(`write it as ${key},`)]);
@@ -26,6 +31,9 @@ test.each([
   "client-cert-auth: false",
   "trusted-ca-file:",
   "enable-v2: true",
+  `${CLIENTS}: { ca-file: ca, trusted-ca-file: ca }`,
+  "peer-transport-security: { ca-file: ca, trusted-ca-file: ca }",
+  "peer-transport-security: { peer-client-cert-auth: true, trusted-ca-file: ca }",
   `client-cert-auth: true\n${CLIENTS}: { trusted-ca-file: ca }`,
 ])("the unknown key of %j exposes nothing, and gets only a warning", (text) => {
   const { problems, warnings } = withFile(text);
