@@ -3,6 +3,7 @@
 import { withoutCredentials } from "../../base/bucket-url.ts";
 import { formatGoDuration } from "../../base/go-duration.ts";
 import { InvariantError } from "../../base/invariant.ts";
+import { SECRET_FLAGS } from "../../base/secret-flags.ts";
 import { joinUrls } from "../../cluster-urls/index.ts";
 import { parseCommandLine } from "./command-line.ts";
 import type { ReadFile } from "./config-file.ts";
@@ -44,7 +45,6 @@ export interface ConfigReport {
 
 /** Options that exist only on the command line and configure nothing. */
 const askers: ReadonlySet<string> = new Set(["check-config", "version", "config-file"]);
-const secrets: ReadonlySet<string> = new Set(["discovery-password", "discovery-user"]);
 
 /** Whether `--check-config` or its variable is set. */
 export function isConfigQuestion(argv: readonly string[], environment: Environment): boolean {
@@ -137,5 +137,5 @@ function valueText({ name }: FlagRow, value: FlagValue): string {
   const text =
     value.kind === "duration" ? formatGoDuration(value.nanoseconds) : formatFlagValue(value);
   if (name === "backup-to") return withoutCredentials(text);
-  return secrets.has(name) && text !== "" ? "(not shown)" : text;
+  return SECRET_FLAGS.includes(name) && text !== "" ? "(not shown)" : text;
 }

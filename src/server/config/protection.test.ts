@@ -95,3 +95,8 @@ test("credentials in the URL of a bucket are rejected, and not shown", () => {
   expect(report.problems).toEqual([expect.stringContaining("is not the URL of a bucket")]);
   expect(JSON.stringify(report)).not.toContain("hidden");
 });
+
+test("the report does not show the backup command, which often has credentials", () => {
+  const { rows } = withVariables({ ETCD_BACKUP_COMMAND: "TOKEN=hidden upload" });
+  expect(rows.find(({ name }) => name === "backup-command")?.value).toBe("(not shown)");
+});
