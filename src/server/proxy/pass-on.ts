@@ -9,6 +9,8 @@ import {
   type MessageStream,
   RpcError,
 } from "../../client/index.ts";
+import { malformedRequest } from "../grpc/malformed.ts";
+import { refuse } from "../grpc/service.ts";
 import { singleRequest } from "../grpc/single-request.ts";
 import type { Method, StreamCall, StreamHandler, UnaryCall } from "../h2/index.ts";
 import { optionsFor } from "./caller.ts";
@@ -60,7 +62,12 @@ export function passOn(
   return {
     kind: "unary",
     handler: (call, message) => {
-      const request = rewrite.request(message);
+      let request: Uint8Array;
+      try {
+        request = rewrite.request(message);
+      } catch (error) {
+        return refuse(call, malformedRequest(error));
+      }
       answer(call, clock, (options) => link.call(path, request, options).then(rewrite.response));
     },
   };

@@ -79,6 +79,11 @@ test("locks and elections stay within the namespace", async () => {
   await expect(other.client.unary(ElectionService.leader, { name })).rejects.toThrow("no leader");
   await own.client.unary(ElectionService.resign, { leader });
 
+  const truncated = { ...LockService.lock.request, encode: () => Uint8Array.of(10, 99) };
+  await expect(other.client.unary({ ...LockService.lock, request: truncated }, {})).rejects.toThrow(
+    "error unmarshalling request",
+  );
+
   const { key } = await other.client.unary(LockService.lock, { name, lease });
   const count = async ({ client }: MemberCalls) =>
     (await client.unary(KVService.range, { key })).count;
