@@ -105,7 +105,10 @@ function stepIn(agreement: Agreement, view: StartupView): StartupStep {
             "the others; if a quorum has lost its data, run etcdx util recover",
         );
   if (own === undefined && !isMarked) {
-    return wait(`cluster ${formatId(clusterId)} does not list this member: run member add`);
+    return wait(
+      `cluster ${formatId(clusterId)} does not list this member: run member add, or if it was ` +
+        "added, set --initial-advertise-peer-urls to the URLs in member list",
+    );
   }
   if (own !== undefined && isUnusedId(own, view, isMarked)) {
     // Enough voters that one of them is in every quorum in which this ID could have voted.

@@ -20,7 +20,12 @@ const EMPTY: LocalData = {
 };
 
 /** The first step of a member next to a peer at the URL: its plan, or why it waits. */
-async function firstStep(url: string, own = PEER, local = EMPTY): Promise<StartPlan | string> {
+async function firstStep(
+  url: string,
+  own = PEER,
+  local = EMPTY,
+  logger = silentLogger,
+): Promise<StartPlan | string> {
   const list = `--initial-cluster=m1=${own},m2=${url}`;
   const flags = ["--name=m1", `--initial-advertise-peer-urls=${own}`, list];
   const loaded = loadServerConfig(flags, {}, () => "");
@@ -34,7 +39,7 @@ async function firstStep(url: string, own = PEER, local = EMPTY): Promise<StartP
   const rejoining = new PeerRejoining({
     ...{ client: new PeerClient(), config: loaded.config, clock: new SimClock() },
     ...{ timers: { after, every: after, soon: after }, random: new SeededRandom(1) },
-    logger: silentLogger,
+    logger,
     waiting: (text) => {
       reason = text;
     },
@@ -57,6 +62,16 @@ test("a member keeps its ID where the others have no quorum without it", async (
   await besideMember({ "/members": `[${voter(1, PEER)},${voter(2)}]` }, async (url) => {
     expect(await firstStep(url)).toContain("1 of the 1 other voters respond, and 2 are needed");
   });
+});
+
+test("a member that the cluster does not list is not said to have lost its data", async () => {
+  const lines: string[] = [];
+  const log = (level: string, _: string, text: string) => void lines.push(`${level}: ${text}`);
+  await besideMember({ "/members": `[${voter(2)}]` }, async (url) => {
+    const reason = await firstStep(url, PEER, EMPTY, { enabled: () => true, log });
+    expect(reason).toContain("set --initial-advertise-peer-urls");
+  });
+  expect(lines).toEqual(["warn: waiting to bootstrap or rejoin a cluster"]);
 });
 
 test("a member takes the ID that was added for it", async () => {

@@ -109,7 +109,8 @@ export class PeerRejoining implements Rejoining {
       const step = await this.#checked(startupStep({ ...view, initial: this.state.initial }));
       if (step.kind === "wait") {
         this.#timeoutMs = Math.min(2 * this.#timeoutMs, TIMEOUT_MS_MAX);
-        this.#report(step.reason, isNew && isAlone);
+        const isListed = peers.some((peer) => peer.kind === "member" && peer.own !== undefined);
+        this.#report(step.reason, isNew && !isListed, mayBootstrap && isAlone);
       } else {
         this.state.isEmpty = false;
         if ("voters" in step) disk.prepareChange(step.clusterId);
@@ -184,11 +185,11 @@ export class PeerRejoining implements Rejoining {
     return reason === undefined ? step : { kind: "wait", reason };
   }
 
-  #report(text: string, mayBeFirstStart: boolean): void {
+  #report(text: string, mayBeFirstStart = false, mayBootstrap = false): void {
     const { clock, logger, waiting } = this.#dependencies;
     const atMs = clock.monotonicMs();
     this.#waitsSinceMs ??= atMs;
-    const isUsual = mayBeFirstStart && atMs - this.#waitsSinceMs < FIRST_START_MS;
+    const isUsual = mayBootstrap && atMs - this.#waitsSinceMs < FIRST_START_MS;
     const logged = this.#logged;
     const isRepeated = text === logged.text && isUsual === logged.isUsual;
     if (isRepeated && atMs - logged.atMs < REPEAT_LOG_MS) return;
@@ -216,7 +217,7 @@ export class PeerRejoining implements Rejoining {
         : { kind: "add", member: { ...member, isLearner: step.isLearner } };
     const text =
       step.kind === "remove" ? `removing the old ID ${hexId(step.id)}` : "adding a new ID";
-    this.#report(text, false);
+    this.#report(text);
     const headers = postHeaders({ memberId: id, clusterId: step.clusterId, peerUrls: [] });
     const confChange = confChangeOf(BigInt(Math.floor(clock.unixMs())), change);
     const data = encoded(encodeConfChange, confChange).slice();
