@@ -27,6 +27,14 @@ export function claimFolder(folder: string, members: readonly DevMember[]): void
   if (foreign !== undefined) {
     throw new Error(`${foreign} was not created by etcdx dev; move it, or name another directory`);
   }
+  // The members have stored each other's addresses, and would never meet at others.
+  const earlier = /:1(\d{4}),/.exec(read(env))?.[1];
+  const isMoved = !read(env).includes(`=${members[0]?.url},`);
+  if (earlier !== undefined && isMoved && members.some(({ certFile }) => existsSync(certFile))) {
+    throw new Error(
+      `the cluster in ${folder} has other ports: set --port=${Number(earlier)}, or name another directory`,
+    );
+  }
   mkdirSync(folder, { recursive: true });
   writeFileSync(marker, "");
 }

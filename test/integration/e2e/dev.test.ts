@@ -99,3 +99,12 @@ test.each(["ca.pem", "env", "n2.log"])("it leaves a file %s of another origin al
   expect(readdirSync(folder)).toEqual([name]);
   expect(readFileSync(join(folder, name), "utf8")).toBe("mine");
 });
+
+test("it names the port of an existing cluster, which cannot move", () => {
+  const folder = tempDir();
+  const endpoints = [1, 2, 3].map((at) => `https://127.0.0.1:${at}4000`);
+  writeFileSync(join(folder, "env"), `export ETCDCTL_ENDPOINTS=${endpoints} ETCDCTL_CACERT=ca\n`);
+  mkdirSync(join(folder, "n1/fixtures/client"), { recursive: true });
+  writeFileSync(join(folder, "n1/fixtures/client/cert.pem"), "");
+  expect(dev(folder)).toEqual([1, "", expect.stringContaining("set --port=4000")]);
+});
