@@ -23,6 +23,7 @@ export const observe = command({
     "peer-url": textFlag("URL at which the voters reach this observer"),
     "data-dir": textFlag("directory for the observer's copy of the data"),
     "dry-run": boolFlag("check and show the plan, but change nothing"),
+    force: boolFlag("join even if keys or member names suggest an unsuitable platform"),
     leave: boolFlag("remove this observer from the cluster, and keep its files"),
     ...serverFlags,
   },

@@ -34,7 +34,7 @@ import {
 import { type Cluster, SHARED_OPTIONS } from "./cluster.ts";
 import { differences } from "./differences.ts";
 import { AUTO_TLS } from "./server-line.ts";
-import { suitabilityWarnings } from "./suitability.ts";
+import { suitability } from "./suitability.ts";
 
 /** In sizes of the voters' database: the received file, and a store of up to twice its size. */
 const DATA_FACTOR = 3;
@@ -76,6 +76,7 @@ export async function preflight(cluster: Cluster, config: ServerConfig, url: Mem
   }
   const differing = problems.some(Boolean) ? undefined : await differences(cluster, config);
   if (differing?.problem) problems.push(differing.problem);
+  const suitable = await suitability(cluster);
   const warnings = [
     urlsOf(voters).some(({ hostname }) => hostname === url.hostname) &&
       "a voter runs on this machine: keep the observer's data and backups off the voter's disk",
@@ -83,11 +84,11 @@ export async function preflight(cluster: Cluster, config: ServerConfig, url: Mem
       "etcd before 3.5.5 keeps no hashes of compactions, so the observer cannot compare its data",
     !cluster.showsSettings &&
       `the endpoint does not show the voters' settings, as with --listen-client-http-urls: after --, repeat those that they set of --${SHARED_OPTIONS.join(", --")}`,
-    ...(await suitabilityWarnings(cluster)),
+    ...suitable.warnings,
     ...(differing?.warnings ?? []),
   ];
   const found = (texts: readonly unknown[]) => texts.filter((text) => typeof text === "string");
-  return { problems: found(problems), warnings: found(warnings) };
+  return { problems: found(problems), doubts: suitable.doubts, warnings: found(warnings) };
 }
 
 function* membershipProblems({ members }: Cluster, config: ServerConfig, url: MemberUrl) {

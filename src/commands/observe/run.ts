@@ -164,10 +164,12 @@ async function withCurrentPolicy(call: Call, config: ServerConfig, setup: Setup)
 async function join(call: Call, cluster: Cluster, url: MemberUrl) {
   const taken = { settings: cluster.settings, clientPolicy: await cluster.readClientPolicy() };
   const { config } = serverLine(call, url, taken);
-  const { problems, warnings } = await preflight(cluster, config, url);
+  const { problems, doubts, warnings } = await preflight(cluster, config, url);
+  if (doubts.length > 0 && !call.values.bool("force"))
+    problems.push(...doubts, "use etcdx backup, which is no member, or add --force to join anyway");
   if (problems.length > 0) throw new Error(["no observer was added:", ...problems].join("\n- "));
   print(call, planText(cluster, config));
-  for (const warning of warnings) print(call, `Warning: ${warning}`);
+  for (const warning of [...doubts, ...warnings]) print(call, `Warning: ${warning}`);
   if (call.values.bool("dry-run")) return undefined;
   const voterUrls = cluster.members.flatMap((member) => (member.isLearner ? [] : member.peerUrls));
   const setup = { clusterId: cluster.id, peerUrl: url.text, voterUrls, ...taken };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { suitabilityWarnings } from "./suitability.ts";
+import { suitability } from "./suitability.ts";
 
 test.each([
   ["etcd-0", "http://etcd-0.etcd-headless.db.svc.cluster.local:2380", "a Helm chart"],
@@ -13,8 +13,8 @@ test.each([
 ])("without access to the keys, the member %s at %s suggests %s", async (name, url, platform) => {
   const members = [{ id: 1n, name, peerUrls: [url], clientUrls: [], isLearner: false }];
   const call = () => Promise.reject(new Error("permission denied"));
-  expect(await suitabilityWarnings({ members, call })).toEqual([
-    ...(platform ? [expect.stringContaining(`the member ${name} suggests ${platform}`)] : []),
-    expect.stringContaining("the keys were not checked"),
-  ]);
+  expect(await suitability({ members, call })).toEqual({
+    doubts: platform ? [expect.stringContaining(`the member ${name} suggests ${platform}`)] : [],
+    warnings: [expect.stringContaining("the keys were not checked")],
+  });
 });

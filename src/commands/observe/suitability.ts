@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Signs that a cluster is not suitable for an observer. A sign is no proof, so each gives a warning.
+// Signs that a cluster is not suitable for an observer. A sign is no proof, so `--force` overrides it.
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
@@ -20,6 +20,8 @@ interface Sign {
   readonly key?: RegExp;
   /** Matches a voter's `NAME PEER_URLS`. */
   readonly member?: RegExp;
+  /** Whether the usual setup of this program is not affected, so that a warning is enough. */
+  readonly isMild?: boolean;
 }
 
 const SIGNS: readonly Sign[] = [
@@ -48,10 +50,12 @@ const SIGNS: readonly Sign[] = [
     text: "Patroni, whose discovery by _etcd-server SRV records can fail beside an observer, unlike its setting hosts",
     prefixes: ["/service/", "/patroni/", "/pg/", "/db/"],
     key: /\/(initialize|leader|members\/[^/]+)$/,
+    isMild: true,
   },
 ];
 
-export async function suitabilityWarnings({ call, members }: Pick<Cluster, "call" | "members">) {
+export async function suitability({ call, members }: Pick<Cluster, "call" | "members">) {
+  const doubts: string[] = [];
   const warnings: string[] = [];
   let failure: unknown;
   /** Undefined if the revision is compacted. After any other error, nothing more is read. */
@@ -69,12 +73,12 @@ export async function suitabilityWarnings({ call, members }: Pick<Cluster, "call
       return undefined;
     }
   };
-  for (const { text, prefixes = [], key = /^/, member } of SIGNS) {
+  for (const { text, prefixes = [], key = /^/, member, isMild } of SIGNS) {
     const named = members.find(({ name, peerUrls }) => member?.test(`${name} ${peerUrls.join()}`));
     let sign = named && `the member ${named.name}`;
     for (const prefix of prefixes)
       if ((await keysBelow(prefix))?.some((each) => key.test(each))) sign = `the prefix ${prefix}`;
-    if (sign) warnings.push(`${sign} suggests ${text}: see ${PAGE}`);
+    if (sign) (isMild ? warnings : doubts).push(`${sign} suggests ${text}: see ${PAGE}`);
   }
   if (await keysBelow("\0", 1))
     warnings.push(
@@ -84,5 +88,5 @@ export async function suitabilityWarnings({ call, members }: Pick<Cluster, "call
     warnings.push(
       `the keys were not checked for an unsuitable platform or for compactions (${failureText(failure)}): see ${PAGE}`,
     );
-  return warnings;
+  return { doubts, warnings };
 }

@@ -5,8 +5,8 @@ import { freePort } from "../../support/harness/free-port.ts";
 import { runEtcdx } from "../etcdx-process.ts";
 import { ETCD, ObservedCluster, RELEASES } from "./observed-cluster.ts";
 
-async function plan(observed: ObservedCluster): Promise<string> {
-  const { status, stdout, stderr } = await runEtcdx(observed.words("--dry-run"));
+async function plan(observed: ObservedCluster, ...flags: string[]): Promise<string> {
+  const { status, stdout, stderr } = await runEtcdx(observed.words("--dry-run", ...flags));
   expect(status, stderr).toBe(0);
   return stdout;
 }
@@ -22,7 +22,9 @@ test.each(RELEASES)("the plan names the costs, and what the keys of $name show",
   for (const key of ["/bootstrap/0123456789ab", "/openshift.io/routes/a", "/service/pg/leader"])
     await observed.put(key, "v");
   await observed.compact();
-  const managed = await plan(observed);
+  const refused = await runEtcdx(observed.words());
+  expect([refused.status, refused.stderr]).toEqual([1, expect.stringMatching(/k3s.*--force/s)]);
+  const managed = await plan(observed, "--force");
   expect(managed.match(/(?<=suggests )\w+/g)).toEqual(["k3s", "OpenShift", "Patroni"]);
   expect(managed).not.toMatch(/never been compacted|not checked/);
 });
