@@ -12,26 +12,27 @@ import { DataDirError, type DataPaths } from "./data-dir.ts";
  * - `lost-entries`: it has lost entries that it had acknowledged. The cluster would accept it again
  *   after a change of its leader, but a vote before that could elect a leader without those entries.
  * - `rejoining`: it gives up its place in the cluster for another one.
- * - `corrupt`: it has found corruption in its store. Unlike the others, this prevents no start by itself.
+ * - `corrupt`: it has found corruption in its store. This prevents no start by itself.
+ * - `forced`: its last start had `--force-new-cluster`. This prevents only another start with that flag.
  */
-export type MarkerFile = "lost-entries" | "rejoining" | "corrupt";
+export type MarkerFile = "lost-entries" | "rejoining" | "corrupt" | "forced";
 
-function pathOf({ member }: DataPaths, name: MarkerFile): string {
+export function markerPath({ member }: DataPaths, name: MarkerFile): string {
   return join(member, name);
 }
 
 export function hasMarker(disk: Disk, paths: DataPaths, name: MarkerFile): boolean {
-  return disk.stat(pathOf(paths, name)) !== undefined;
+  return disk.stat(markerPath(paths, name)) !== undefined;
 }
 
 /** Durable when this returns. */
 export function writeMarker(disk: Disk, paths: DataPaths, name: MarkerFile, reason: string): void {
   if (hasMarker(disk, paths, name)) return;
-  writeSmallFile(disk, pathOf(paths, name), `${reason}\n`);
+  writeSmallFile(disk, markerPath(paths, name), `${reason}\n`);
 }
 
 export function markerText(disk: Disk, paths: DataPaths, name: MarkerFile): string | undefined {
-  const path = pathOf(paths, name);
+  const path = markerPath(paths, name);
   return disk.stat(path) && readSmallFile(disk, path).trim();
 }
 
@@ -60,7 +61,7 @@ const REJOIN_MARKER = {
 
 export function writeRejoinMarker(disk: Disk, paths: DataPaths, clusterId: bigint): void {
   if (rejoinMarker(disk, paths)?.clusterId === clusterId) return;
-  writeSmallFile(disk, pathOf(paths, "rejoining"), REJOIN_MARKER.format(clusterId));
+  writeSmallFile(disk, markerPath(paths, "rejoining"), REJOIN_MARKER.format(clusterId));
 }
 
 export function rejoinMarker(disk: Disk, paths: DataPaths): LocalData["marker"] {
@@ -73,6 +74,6 @@ export function rejoinMarker(disk: Disk, paths: DataPaths): LocalData["marker"] 
 /** Durable when this returns. */
 export function removeMarker(disk: Disk, paths: DataPaths, name: MarkerFile): void {
   if (!hasMarker(disk, paths, name)) return;
-  disk.removeFile(pathOf(paths, name));
+  disk.removeFile(markerPath(paths, name));
   disk.syncDirectory(paths.member);
 }

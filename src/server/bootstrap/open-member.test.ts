@@ -13,7 +13,8 @@ import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { isThorough } from "../../../test/support/harness/thorough.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { type Backend, lmdbFormat, openLmdbBackend } from "../../core/backend/index.ts";
-import type { Entry } from "../../core/raft/index.ts";
+import { type Entry, EntryType, encodeConfChange, encoded } from "../../core/raft/index.ts";
+import { confChangeOf } from "../../core/replica/index.ts";
 import { Wal } from "../../core/wal/index.ts";
 import { bootstrapCluster, encodeMetadata } from "../../member/index.ts";
 import { type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
@@ -204,6 +205,38 @@ test("a member that has lost entries starts again only without its cluster", asy
   state.wal.close();
   await backend.close();
   await world.start();
+});
+
+test("a flag that has forced the last start is refused once the cluster has grown", async () => {
+  const { disk, paths } = new World(join(tempDir(), "w"));
+  prepareDataDir(disk, paths, silentLogger);
+  let id = 0n;
+  const start = async (forceNewCluster: boolean, adds?: "voter" | "learner"): Promise<void> => {
+    const { backend, state } = await openMember(disk, paths, { ...PARTS, forceNewCluster });
+    if (adds !== undefined) {
+      const urls = { peerUrls: [`http://m${++id}:1`], clientUrls: [] };
+      const member = { id, name: "", isLearner: adds === "learner", ...urls };
+      const data = encoded(encodeConfChange, confChangeOf(0n, { kind: "add", member }));
+      const index = state.storage.lastIndex() + 1;
+      const entry = { type: EntryType.confChange, term: 1, index, data };
+      state.wal.append({ term: 1, vote: 0n, commit: index }, [entry]);
+    }
+    state.wal.close();
+    await backend.close();
+  };
+  await start(false, "voter");
+  await start(true);
+  await start(true, "learner");
+  await start(true, "voter");
+  const marker = join(paths.member, "forced");
+  const refusal = `at http://m3:1; remove the flag to start as their member; if they are lost for good, delete ${marker} `;
+  await expect(start(true)).rejects.toThrow(refusal);
+  await expect(start(true)).rejects.toThrow(refusal);
+  await start(false);
+  await start(true, "voter");
+  await expect(start(true)).rejects.toThrow("at http://m4:1;");
+  disk.removeFile(marker);
+  await start(true);
 });
 
 const NEW_ID = 7n;

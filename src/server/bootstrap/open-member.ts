@@ -24,9 +24,21 @@ import { checkStore, corruptStoreError, isCorruptStore } from "./check-store.ts"
 import { CORRECTED_TEXT, recordCorruption, reportCorruptMeta } from "./corruption-record.ts";
 import { markRunning, resetCrashCount } from "./crash-count.ts";
 import { CorruptDataDirError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
-import { type ClusterAt, forceNewCluster, rejectIfQuorumRuns } from "./force-new-cluster.ts";
+import {
+  type ClusterAt,
+  forceNewCluster,
+  rejectIfGrown,
+  rejectIfQuorumRuns,
+} from "./force-new-cluster.ts";
 import type { KnownCorruption } from "./local-data.ts";
-import { hasMarker, rejectIfLostEntries, rejectIfRejoining, removeMarker } from "./marker-files.ts";
+import {
+  hasMarker,
+  markerPath,
+  rejectIfLostEntries,
+  rejectIfRejoining,
+  removeMarker,
+  writeMarker,
+} from "./marker-files.ts";
 import {
   type FoundingOptions,
   foundMember,
@@ -177,7 +189,7 @@ async function begin(
   const first = await firstState(disk, paths, options);
   removeClusterOrigin(disk, paths);
   forgetFailures(disk, paths);
-  const opened = await withStore(disk, paths, logger, first);
+  const opened = await withStore(disk, paths, options, first);
   const { memberId, clusterId } = opened.state.identity;
   const ids = { "local-member-id": memberId.toString(16), "cluster-id": clusterId.toString(16) };
   logger.log("info", CALLER, "starting local member", ids);
@@ -207,17 +219,16 @@ async function reopen(
   const isAlone = options.forceNewCluster === true;
   const log = checkData(disk, paths, options);
   try {
-    if (isAlone && options.clusterAt !== undefined)
-      await rejectIfQuorumRuns(
-        log,
-        checkStore(disk, paths) ?? openMemoryBackend(),
-        options.clusterAt,
-      );
+    if (isAlone) {
+      const stored = checkStore(disk, paths) ?? openMemoryBackend();
+      if (hasMarker(disk, paths, "forced")) rejectIfGrown(log, stored, markerPath(paths, "forced"));
+      if (options.clusterAt !== undefined) await rejectIfQuorumRuns(log, stored, options.clusterAt);
+    }
     // The last process may have been killed after it had renamed the WAL or a store, and before the sync.
     for (const directory of [paths.member, paths.snap, paths.store])
       if (disk.stat(directory) !== undefined) disk.syncDirectory(directory);
     const begun = await withFounding(log, options);
-    return await withStore(disk, paths, logger, (backend) => {
+    return await withStore(disk, paths, options, (backend) => {
       const ended = isAlone ? forceNewCluster(begun, backend, logger) : begun;
       if (isAlone) {
         removeMarker(disk, paths, "lost-entries");
@@ -264,7 +275,7 @@ function forgetFailures(disk: Disk, paths: DataPaths): void {
 async function withStore(
   disk: Disk,
   paths: DataPaths,
-  logger: Logger,
+  { logger, forceNewCluster: isForced }: OpenMemberOptions,
   use: (backend: Backend) => MemberState,
 ): Promise<OpenedMember> {
   prepareStore(disk, paths, logger);
@@ -275,7 +286,11 @@ async function withStore(
   const took = durationText(performance.now() - begunMs);
   logger.log("info", CALLER, "opened backend db", { path: paths.storeFile, took });
   try {
-    return { backend, state: use(backend) };
+    const state = use(backend);
+    // Only after the WAL has the removals, so that an interrupted forced start can be repeated.
+    if (isForced) writeMarker(disk, paths, "forced", "the last start had --force-new-cluster");
+    else removeMarker(disk, paths, "forced");
+    return { backend, state };
   } catch (cause) {
     await backend.close();
     throw corruptStoreError(paths, cause) ?? cause;
