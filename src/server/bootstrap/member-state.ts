@@ -55,6 +55,8 @@ export interface MemberState {
   readonly snapshotIndex: number;
   /** Members of the cluster that this one joins, until the WAL lists them. */
   readonly known?: readonly Member[];
+  /** Whether this start has created a cluster of one member, for which no peer could be asked. */
+  readonly hasBootstrappedAlone?: boolean;
 }
 
 /** The settings of every start. */
@@ -94,7 +96,8 @@ export function foundMember(
   storage.append(entries);
   storage.setHardState(hardState);
   const membership = new ClusterMembership(backend, options.learnersMax);
-  return { identity, wal, storage, membership, appliedIndex: 0, snapshotIndex: 0 };
+  const state = { identity, wal, storage, membership, appliedIndex: 0, snapshotIndex: 0 };
+  return { ...state, hasBootstrappedAlone: members.length === 1 };
 }
 
 /** Writes the empty log of a joining member: the leader sends it everything. */

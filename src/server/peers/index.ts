@@ -30,7 +30,8 @@
  * Not here: what messages mean (`core/raft`), building a store from what arrives
  * (`server/bootstrap/received-store`, also used at a start), certificates (`server/tls`).
  */
-export { bootstrapMode, checkedInitialCluster, joinProblem } from "./bootstrap-mode.ts";
+export { bootstrapMode, checkedInitialCluster, joinProblem, memberAt } from "./bootstrap-mode.ts";
+export { FormerCluster } from "./former-cluster.ts";
 export { hexId } from "./headers.ts";
 export { LeaderClient } from "./leader-client.ts";
 export { PeerLinks } from "./peer-links.ts";

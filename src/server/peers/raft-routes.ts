@@ -36,6 +36,8 @@ export interface RaftRoutesOptions {
   readonly transport: Transport;
   readonly isRemoved: (id: bigint) => boolean;
   readonly receive: (message: Message) => void;
+  /** Learns of each request, also of one that is rejected. */
+  readonly called?: ((sender: Sender) => void) | undefined;
   readonly logger: Logger;
   /** The size of the largest request that the cluster accepts. */
   readonly requestBytesMax: number;
@@ -128,6 +130,7 @@ export class RaftRoutes {
     response.setHeader(CLUSTER_ID_HEADER, hexId(transport.own.clusterId));
     const refusal = refusalOf(request.headers, transport.own);
     const sender = senderOf(request.headers);
+    this.#options.called?.(sender);
     if (refusal !== undefined) {
       this.#tellRefusal(request, sender, refusal);
       respondError(response, refusal.status, refusal.text);
