@@ -8,6 +8,8 @@
  * Not here: collecting the evidence (`server/peers/rejoining`, `server/bootstrap/local-data`), moving
  * files (`server/bootstrap/rejoin`), promotion (`core/membership/future-voter`).
  */
+
+export { joinMistake } from "./join-mistake.ts";
 export {
   compareEnds,
   type EntryId,

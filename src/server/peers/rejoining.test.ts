@@ -25,9 +25,10 @@ async function firstStep(
   own = PEER,
   local = EMPTY,
   logger = silentLogger,
+  more: readonly string[] = [],
 ): Promise<StartPlan | string> {
   const list = `--initial-cluster=m1=${own},m2=${url}`;
-  const flags = ["--name=m1", `--initial-advertise-peer-urls=${own}`, list];
+  const flags = ["--name=m1", `--initial-advertise-peer-urls=${own}`, list, ...more];
   const loaded = loadServerConfig(flags, {}, () => "");
   if (loaded.kind !== "run") throw new Error(`refused: ${loaded.stderr}`);
   const paused = Promise.withResolvers<string>();
@@ -72,6 +73,44 @@ test("a member that the cluster does not list is not said to have lost its data"
     expect(reason).toContain("set --initial-advertise-peer-urls");
   });
   expect(lines).toEqual(["warn: waiting to bootstrap or rejoin a cluster"]);
+});
+
+const joins = (url: string, ...flags: string[]) =>
+  firstStep(url, PEER, EMPTY, silentLogger, ["--initial-cluster-state=existing", ...flags]);
+const ELSEWHERE = "http://127.0.0.1:7002";
+const ADDED_ELSEWHERE = `[{"id":7,"peerURLs":["${ELSEWHERE}"]},${voter(2)}]`;
+
+test("a joiner whose list names only itself exits", async () => {
+  const step = joins("", `--initial-cluster=m1=${PEER}`);
+  await expect(step).rejects.toThrow("names no other member to join");
+});
+
+test("a joiner exits if the cluster waits for it at another URL", async () => {
+  await besideMember({ "/members": ADDED_ELSEWHERE }, async (url) => {
+    await expect(joins(url)).rejects.toThrow(`waits for member 7 at ${ELSEWHERE}:`);
+    const step = joins(url, `--initial-cluster=m1=${ELSEWHERE},m2=${url}`);
+    await expect(step).rejects.toThrow("set --initial-advertise-peer-urls");
+  });
+});
+
+test("a joiner waits for its peers, and to be added", async () => {
+  await besideMember({}, async (url) => {
+    expect(await joins(url)).toContain("no running member responds");
+  });
+  await besideMember({ "/members": `[${voter(2)}]` }, async (url) => {
+    expect(await joins(url)).toContain("run member add");
+    expect(await joins(url, `--initial-cluster=m2=${url}`)).toContain("run member add");
+  });
+});
+
+test("a joiner waits while another member of its list is added first", async () => {
+  await besideMember({}, async (third) => {
+    const list = `[{"id":7,"peerURLs":["${third}"]},${voter(2)}]`;
+    await besideMember({ "/members": list }, async (url) => {
+      const flag = `--initial-cluster=m1=${PEER},m2=${url},m3=${third}`;
+      expect(await joins(url, flag)).toContain("run member add");
+    });
+  });
 });
 
 test("a member takes the ID that was added for it", async () => {

@@ -19,6 +19,7 @@ import {
 import { confChangeOf } from "../../core/replica/index.ts";
 import {
   isReplaced,
+  joinMistake,
   type LocalData,
   type PeerReport,
   REJOIN_INTERVAL_SECONDS,
@@ -29,6 +30,7 @@ import { createHostLookup } from "../../platform/host-lookup.ts";
 import type { FoundingOptions, LocalDisk, Rejoining, StartPlan } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import {
+  BootstrapError,
   checkedInitialCluster,
   discovered,
   joinProblem,
@@ -108,6 +110,10 @@ export class PeerRejoining implements Rejoining {
       const view = { local, peers, learnersMax: config.maxLearners, unixSeconds };
       const step = await this.#checked(startupStep({ ...view, initial: this.state.initial }));
       if (step.kind === "wait") {
+        // SRV records can change while the member waits; flags cannot.
+        const isFixed = !mayBootstrap && config.discovery?.kind !== "dns";
+        const mistake = isFixed ? joinMistake(view) : undefined;
+        if (mistake !== undefined) throw new BootstrapError(mistake);
         this.#timeoutMs = Math.min(2 * this.#timeoutMs, TIMEOUT_MS_MAX);
         const isListed = peers.some((peer) => peer.kind === "member" && peer.own !== undefined);
         this.#report(step.reason, isNew && !isListed, mayBootstrap && isAlone);
