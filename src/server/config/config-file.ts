@@ -21,6 +21,8 @@ export interface ConfigFile {
   readonly unknown: readonly string[];
   /** The unknown keys, also within unknown sections, whose value is neither blank nor false. */
   readonly unknownInUse: readonly string[];
+  /** The keys with such a value in a section that a later one of the same name replaces. */
+  readonly replacedInUse: readonly string[];
   /** Dotted paths of known keys without a value. */
   readonly blank: readonly string[];
   /** Keys that occur more than once in one section; the last one counts. */
@@ -113,6 +115,7 @@ export function openConfigFile(
       keys: [],
       unknown: [],
       unknownInUse: [],
+      replacedInUse: [],
       blank: [],
       repeated: [],
       refusals,
@@ -137,7 +140,9 @@ function readConfigFile(text: string | Uint8Array, removed: readonly FlagRow[]):
   });
   const { values, unknown, unknownInUse, blank, refusals } = reading;
   const keys = isObject(yaml.root) ? Object.keys(yaml.root) : [];
-  return { values, keys, unknown, unknownInUse, blank, repeated: yaml.repeated, refusals };
+  const { repeated, replaced = [] } = yaml;
+  const replacedInUse = replaced.flatMap(([key, section]) => keysInUse(key, section));
+  return { values, keys, unknown, unknownInUse, replacedInUse, blank, repeated, refusals };
 }
 
 /** The values and errors found so far. */
@@ -211,6 +216,7 @@ function readSection(object: JsonObject, path: string, reading: Reading): void {
 }
 
 function keysInUse(path: string, value: Json): string[] {
+  if (value === "false") return [];
   if (!isObject(value)) return (Array.isArray(value) ? value.length > 0 : value) ? [path] : [];
   return Object.entries(value).flatMap(([key, inner]) =>
     keysInUse(`${path}.${key}`.toLowerCase(), inner ?? null),

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import {
+  type Document,
+  isMap,
   isScalar,
   parseAllDocuments,
   type ScalarTag,
@@ -22,6 +24,8 @@ export interface ConfigYaml {
   readonly root: Json;
   /** Keys that occur more than once in one section; the last one counts. */
   readonly repeated: readonly string[];
+  /** The top-level sections that a later one of the same name replaces. */
+  readonly replaced?: readonly (readonly [key: string, section: Json])[];
 }
 
 /** `0o17`, which is YAML 1.2 and which etcd's reader knows too. */
@@ -104,7 +108,18 @@ export function parseConfigYaml(given: string | Uint8Array): ConfigYaml {
       }
     },
   });
-  return { root: toJson(document.toJS({ maxAliasCount: 100 })), repeated: [...repeated] };
+  const root = toJson(document.toJS({ maxAliasCount: 100 }));
+  return { root, repeated: [...repeated], replaced: replacedSections(document) };
+}
+
+function replacedSections(document: Document): [string, Json][] {
+  const pairs = isMap(document.contents) ? document.contents.items : [];
+  const keys = pairs.map(({ key }) => String(isScalar(key) ? key.value : key));
+  return keys.flatMap((key, at): [string, Json][] => {
+    const section = pairs[at]?.value;
+    if (keys.lastIndexOf(key) === at || !isMap(section)) return [];
+    return [[key, toJson(section.toJS(document, { maxAliasCount: 100 }))]];
+  });
 }
 
 function decode(bytes: Uint8Array): string {

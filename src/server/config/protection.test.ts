@@ -100,3 +100,72 @@ test("the report does not show the backup command, which often has credentials",
   const { rows } = withVariables({ ETCD_BACKUP_COMMAND: "TOKEN=hidden upload" });
   expect(rows.find(({ name }) => name === "backup-command")?.value).toBe("(not shown)");
 });
+
+const HTTPS = "https://127.0.0.1:1";
+const TLS_FILE = `listen-client-urls: ${HTTPS}\n${CLIENTS}:\n  cert-file: c\n  key-file: k\n`;
+const TLS_VARIABLES = {
+  ...{ ETCD_LISTEN_CLIENT_URLS: HTTPS, ETCD_ADVERTISE_CLIENT_URLS: HTTPS },
+  ...{ ETCD_CERT_FILE: "c", ETCD_KEY_FILE: "k" },
+};
+const problemsWith = (text: string) => (text === "" ? [] : [expect.stringContaining(text)]);
+
+test.each([
+  [`${CLIENTS}: { client-cert-auth: true }\n${TLS_FILE}`, "merge the sections"],
+  [`${CLIENTS}: { client-cert-auth: true }\n${TLS_FILE}  trusted-ca-file: ca`, ""],
+  [`${CLIENTS}: { client-cert-auth: false, cert-file: old }\n${TLS_FILE}`, ""],
+  [`${TLS_FILE}  client-cert-auth: true\n  trusted-ca-file: ""`, "any public CA"],
+  [`${TLS_FILE}  client-cert-auth: true\n  trusted-ca-file:`, "any public CA"],
+  [`${TLS_FILE}  client-cert-auth: true`, ""],
+  [`${TLS_FILE}  trusted-ca-file:`, "would need no certificate"],
+  [`${TLS_FILE}  client-cert-auth: false\n  trusted-ca-file:`, ""],
+  [
+    `${CLIENTS}: { client-cert-auth: true, trusted-ca-file: ca }`,
+    "use https in --listen-client-urls",
+  ],
+  ["peer-transport-security: { client-cert-auth: true }", ""],
+  [
+    "listen-peer-urls: http://0.0.0.0:1\npeer-transport-security: { client-cert-auth: true }",
+    "use https in --listen-peer-urls",
+  ],
+  ["ETCD_PEER_CLIENT_CERT_AUTH: true", "write it as peer-transport-security.client-cert-auth,"],
+  ["client-cert-auth: 'false'", ""],
+])("the file %j has the problem %j", (text, problem) => {
+  expect(withFile(text).problems).toEqual(problemsWith(problem));
+});
+
+test.each<[Record<string, string>, string]>([
+  [{ ETCD_TRUSTED_CA_FILE: "" }, "--trusted-ca-file is blank"],
+  [{ ETCD_CLIENT_CERT_AUTH: "" }, "--client-cert-auth is blank"],
+  [{ ETCD_TRUSTED_CA_FILE: "", ETCD_CLIENT_CERT_AUTH: "true" }, "any public CA"],
+  [
+    { ETCD_TRUSTED_CA_FILE: "", ETCD_CLIENT_CERT_AUTH: "true", ETCD_CLIENT_CERT_ALLOWED_CN: "a" },
+    "",
+  ],
+  [{ ETCD_TRUSTED_CA_FILE: "", ETCD_CLIENT_CERT_AUTH: "false" }, ""],
+  [{ ETCD_TRUSTED_CA_FILE: "ca", ETCD_CLIENT_CERT_AUTH: "", ETCD_CLIENT_CRL_FILE: "" }, ""],
+  [{ ETCD_PEER_TRUSTED_CA_FILE: "", ETCD_PEER_TRUSTED_CA: "ca" }, ""],
+  [{ ETCD_TRUSTED_CA: "ca" }, "write it as ETCD_TRUSTED_CA_FILE,"],
+  [{ ETCD_TRUSTED_CA: "ca", ETCD_TRUSTED_CA_FILE: "ca" }, ""],
+  [{ ETCD_CLIENT_CERT_AUHT: "true" }, "write it as ETCD_CLIENT_CERT_AUTH,"],
+  [{ ETCD_CLIENT_CERT_AUHT: "false" }, ""],
+  [{ ETCD_BACKUP_RECIPIENT: RECIPIENT }, "write it as ETCD_BACKUP_RECIPIENTS,"],
+  [{ ETCD_CLIENT_CA_FILE: "a", ETCD_CLIENT_CRT_FILE: "b", ETCD_CLIENT_CERT_PATH: "c" }, ""],
+  [{ ETCD_BACKUP_S3: "a", ETCD_BACKUP_PORT: "tcp://10.0.0.1:80" }, ""],
+])("with TLS, the variables %j have the problem %j", (variables, problem) => {
+  expect(withVariables({ ...TLS_VARIABLES, ...variables }).problems).toEqual(problemsWith(problem));
+});
+
+test("without TLS, blank variables are harmless", () => {
+  const variables = { ETCD_TRUSTED_CA_FILE: "", ETCD_CLIENT_CERT_AUTH: "", ETCD_CERT_FILE: "" };
+  expect(withVariables(variables).problems).toEqual([]);
+});
+
+test("beside a file, ETCD_BACKUP_DIR is taken for a script's unless it has company", () => {
+  const check = (variables: Record<string, string>, ...flags: string[]) =>
+    checkConfig(["--config-file=f", ...flags], variables, () => "", { programName: "etcd" });
+  const { problems, warnings } = check({ ETCD_BACKUP_DIR: "b" });
+  expect([problems, warnings.join()]).toEqual([[], expect.stringContaining("saves no backups")]);
+  const refusal = problemsWith("move it to the file as backup-dir");
+  expect(check({ ETCD_BACKUP_DIR: "b", ETCD_BACKUP_INTERVAL: "1h" }).problems).toEqual(refusal);
+  expect(check({}, "--backup-dir=b").problems).toEqual(refusal);
+});
