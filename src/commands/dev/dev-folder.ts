@@ -18,7 +18,10 @@ export function claimFolder(folder: string, members: readonly DevMember[]): void
   const read = (path: string): string => (existsSync(path) ? readFileSync(path, "utf8") : "");
   const [env, caFile, marker] = [join(folder, "env"), join(folder, "ca.pem"), join(folder, MARKER)];
   const hasOwnEnv = OWN_ENV.test(read(env));
-  const hasOwnCa = read(caFile) === members.map(({ certFile }) => read(certFile)).join("");
+  const certificates = members.map(({ certFile }) => read(certFile));
+  const hasOwnCa =
+    read(caFile) === certificates.join("") ||
+    (hasOwnEnv && isEarlierCa(read(caFile), certificates));
   const foreign = [
     ...(hasOwnEnv ? [] : [env]),
     ...(hasOwnCa ? [] : [caFile]),
@@ -37,6 +40,13 @@ export function claimFolder(folder: string, members: readonly DevMember[]): void
   }
   mkdirSync(folder, { recursive: true });
   writeFileSync(marker, "");
+}
+
+/** A member whose folder was deleted has no certificate, or a newer one than the file. */
+function isEarlierCa(text: string, certificates: readonly string[]): boolean {
+  if (text.match(/-----BEGIN /g)?.length !== certificates.length) return false;
+  const left = certificates.filter((each) => each !== "");
+  return left.length === 0 || left.some((each) => text.includes(each));
 }
 
 /** Writes what other programs need to reach the cluster; returns the file for a shell to read. */
