@@ -28,6 +28,7 @@ function stepOf(change?: KeyChange, now?: PresentKey, rules = {}, name = "/k") {
       isDeletedOnly: false,
       dropsExpiredLeases: false,
       includesLocks: false,
+      until: undefined,
       selection: new Selection(),
       ...rules,
     },
@@ -96,4 +97,23 @@ test("an object loses the fields of the mistake, and keeps those of a later writ
     reason: "a later write has also changed spec.template.spec.containers[c].image",
   });
   expect(stepAt(version(2, 5, 0, "other"))?.action).toBe("keep");
+});
+
+test("an edit is reported if the first write after the target was only a controller's", () => {
+  const name = "/registry/deployments/a/web";
+  const version = (image: number, generation: number) =>
+    deployment({ uid: "u", generation, fields: { image } });
+  const before = { value: version(1, 1), lease: 0n };
+  const change = changed({ before, after: version(1, 2), revision: LATER });
+  const stepAt = (value: Uint8Array, rules = {}) =>
+    stepOf(
+      change,
+      present({ modRevision: LATER, object: StoredObject.of(name, value) }),
+      rules,
+      name,
+    );
+  expect(stepAt(version(2, 3))).toMatchObject({ action: "keep", mistakeRevision: MISTAKE });
+  const until = { kind: "revision", revision: MISTAKE };
+  expect(stepAt(version(2, 3), { until })).toMatchObject({ action: "keep", mistakeRevision: 0 });
+  expect(stepAt(version(1, 3))).toBeUndefined();
 });

@@ -4,6 +4,7 @@
 
 import { bytesOf } from "../../base/binary-string.ts";
 import { leaseHex } from "../../base/lease-hex.ts";
+import { differingFields } from "../../kubernetes/revert-fields.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
 import type { KeyChange } from "./key-changes.ts";
 import { mergeOf } from "./merge.ts";
@@ -43,7 +44,7 @@ export interface UndoFacts {
   readonly expiredLeases: ReadonlySet<bigint>;
 }
 
-type Rules = Omit<UndoRequest, "range" | "target" | "until">;
+type Rules = Omit<UndoRequest, "range" | "target">;
 type Action = "restore" | "delete" | "keep" | "skip" | "exclude" | "conflict";
 
 export interface Step {
@@ -89,7 +90,7 @@ export function leaseToRestore(change: KeyChange, now: PresentKey | undefined): 
 }
 
 function stepOf(
-  { isDeletedOnly, dropsExpiredLeases, includesLocks }: Rules,
+  { isDeletedOnly, dropsExpiredLeases, includesLocks, until }: Rules,
   facts: UndoFacts,
   name: string,
   change: KeyChange,
@@ -128,17 +129,29 @@ function stepOf(
     now: now?.object,
     ...decision,
   };
-  if (step.action === "keep" && mistakeRevision > 0) return withoutMistake(step, change);
+  if (step.action === "keep" && mistakeRevision > 0)
+    return withoutMistake(step, change, until === undefined);
   return isWrite(step) && isLock ? { ...step, action: "skip", reason: LOCK } : step;
 }
 
-/** An object that was written again, if only by a controller, loses the fields that the mistake has set. */
-function withoutMistake(kept: Step, { before, after }: KeyChange): Step | undefined {
+/**
+ * An object that was written again, if only by a controller, loses the fields that the mistake has set.
+ * @param isGuessed whether the mistake is just the first write after the target
+ */
+function withoutMistake(
+  kept: Step,
+  { before, after }: KeyChange,
+  isGuessed: boolean,
+): Step | undefined {
   const { name, now } = kept;
   const [old, changed] = [before?.value, after].map((value) => StoredObject.of(name, value));
   const isOne = [old, changed].every((each) => each?.metadata.uid === now?.metadata.uid);
   if (!before || !old || !changed || !now || !isOne || now.isTerminating || changed.isTerminating)
     return kept;
+  // If that write has set only the status, a later edit may be what was meant.
+  const isEdited = ({ root }: StoredObject): boolean => differingFields(old.root, root).length > 0;
+  if (!isEdited(changed) && isEdited(now))
+    return isGuessed ? kept : { ...kept, mistakeRevision: 0 };
   const merge = mergeOf(name, old, changed, now);
   if (merge?.value === undefined) return merge && { ...kept, reason: merge.reason };
   const { value, reason } = merge;
