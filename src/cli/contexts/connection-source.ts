@@ -110,8 +110,9 @@ function chooseContext({ values, environment }: Call, mayUseCurrent: boolean): C
   }
   if (named && !isOnCommandLine) return { context: named };
   // An unset shell variable must not select the current context, or the default endpoint.
-  const empty = [CONTEXT, CLIENT_CONFIG].map(variableName).find((name) => environment[name] === "");
-  if (empty !== undefined && variable === undefined && !isOnCommandLine)
+  const selectors = [CONTEXT, ...TARGETS].map(variableName);
+  const empty = selectors.find((name) => environment[name] === "");
+  if (empty !== undefined && !isOnCommandLine && !selectors.some((name) => environment[name]))
     throw badArguments(`${empty} is empty; give it a value, or unset it`);
   const store = new ContextStore(environment);
   // A damaged file of the current context must not hinder a command that names its cluster.
