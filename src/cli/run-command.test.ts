@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { expect, test } from "vitest";
+import { once } from "node:events";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { runCommand } from "./run-command.ts";
 
 const longest = "y".repeat(300);
@@ -34,3 +38,23 @@ test("the end of a program is told", async () => {
   const killed = { problem: "signal: killed", exitCode: -1 };
   expect(await runCommand(["sh", "-c", "kill -9 $$"], {})).toEqual(killed);
 });
+
+// It is left out where the system does not report the children of a process.
+test.runIf(process.platform === "linux")(
+  "a step that begins after SIGTERM is killed, although its shell has ended",
+  { timeout: 30_000 },
+  async () => {
+    const path = join(tempDir(), "socket");
+    const server = createServer().listen(path);
+    onTestFinished(() => void server.close());
+    // The connection of a step shows when it has ended.
+    const step = '"$0" -e "net.connect(process.argv[1])" "$1"';
+    const first = once(server, "connection");
+    const script = `trap : TERM; ${step}; ${step} & sleep 1`;
+    const ended = runCommand(["sh", "-c", script, process.execPath, path], {}, first);
+    await first;
+    const second = once(server, "connection");
+    await once((await second)[0].resume(), "close");
+    await ended;
+  },
+);

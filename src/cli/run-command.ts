@@ -89,11 +89,14 @@ async function terminate(child: ChildProcess): Promise<void> {
   const isRunning = (): boolean => child.exitCode === null && child.signalCode === null;
   for (let waitedMs = 0; waitedMs < TERMINATION_MS; waitedMs += POLL_MS) {
     await delay(POLL_MS);
-    running = running.filter((pid) => signalled(pid, 0));
+    // A step that has begun since cannot be found once its parent has ended.
+    const parents = [...running, ...(isRunning() ? [String(child.pid)] : [])];
+    const known = new Set([...running, ...parents.flatMap(descendantsOf)]);
+    running = [...known].filter((pid) => signalled(pid, 0));
     if (running.length === 0 && !isRunning()) return;
   }
-  const parents = [...running, ...(isRunning() ? [String(child.pid)] : [])];
-  for (const pid of [...parents, ...parents.flatMap(descendantsOf)]) signalled(pid, "SIGKILL");
+  child.kill("SIGKILL");
+  for (const pid of running) signalled(pid, "SIGKILL");
 }
 
 /** False if the process has ended, or belongs to another user. */
