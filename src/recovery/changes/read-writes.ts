@@ -87,8 +87,7 @@ export async function readWrites(
   for await (const events of cluster.history.changes(range, after, true)) {
     const revisions = [...Map.groupBy(events, ({ kv }) => kv.modRevision)];
     const timesMs = await cluster.times.of(revisions.map(([revision]) => revision));
-    for (const [at, [, some]] of revisions.entries())
-      sink.add(some.map((event) => writeOf(event, timesMs[at] ?? 0)));
+    for (const [at, [, some]] of revisions.entries()) sink.add(writesOf(some, timesMs[at] ?? 0));
   }
   const firstRevision = archived?.first ?? after;
   const start = archived === undefined ? await liveStart(cluster, point) : 0;
@@ -142,7 +141,7 @@ function fromArchive(
       });
       for await (const events of versions.events())
         for (const some of Map.groupBy(events, ({ kv }) => kv.modRevision).values())
-          sink.add(some.map((event) => writeOf(event, event.timeMs ?? 0)));
+          sink.add(writesOf(some, some[0]?.timeMs ?? 0));
       first ||= versions.firstRevision;
     }
     const last = archive.revision;
@@ -159,10 +158,16 @@ function fromArchive(
   });
 }
 
-function writeOf({ kv, previous, isDeleted }: KeyEvent, timeMs: number): Write {
-  // A compaction removes the previous pair without an error.
-  if (previous === undefined && kv.version !== 1 && !ROUTINE_KEYS.test(binaryString(kv.key)))
-    throw compactedMeanwhile(kv.modRevision);
-  const [revision, name] = [kv.modRevision, binaryString(kv.key)];
-  return { revision, name, before: previous, after: isDeleted ? undefined : kv, timeMs };
+/** @param events those of one revision */
+function writesOf(events: readonly KeyEvent[], timeMs: number): Write[] {
+  // A transaction can delete a key that it has created.
+  const created = new Set<string>();
+  return events.map(({ kv, previous, isDeleted }) => {
+    const [revision, name] = [kv.modRevision, binaryString(kv.key)];
+    if (kv.version === 1) created.add(name);
+    // A compaction removes the previous pair without an error.
+    if (previous === undefined && !created.has(name) && !ROUTINE_KEYS.test(name))
+      throw compactedMeanwhile(revision);
+    return { revision, name, before: previous, after: isDeleted ? undefined : kv, timeMs };
+  });
 }

@@ -42,6 +42,22 @@ test("a change is listed, reverted and taken back, and a later write stays", asy
   expect(await values("/")).toBe("/app/c=new");
 });
 
+test("a key that a transaction creates and deletes is not taken for a compaction", async () => {
+  const { clientUrl, directory, etcd, archived } = await archivedMember();
+  const ctl = await contextOf(`--endpoints=${clientUrl}`, `--backups=${directory}`);
+  await etcd.put("/app/a", "old");
+  // Only a delete without an end may overlap a put.
+  const [key, rangeEnd] = [btoa("/app/b"), btoa("\0")];
+  const success = [{ requestPut: { key } }, { requestDeleteRange: { key, rangeEnd } }];
+  const body = JSON.stringify({ success });
+  expect((await fetch(`${clientUrl}/v3/kv/txn`, { method: "POST", body })).status).toBe(200);
+  await archived(await etcd.put("/app/a", "new"));
+  for (const line of ["changes", "changes --no-backups"]) {
+    const { code, stdout } = await ctl(line);
+    expect([code, stdout]).toEqual([0, expect.stringMatching(/^4 .* changed \/app\/a$/m)]);
+  }
+});
+
 test("a context's backups reach beyond a compaction", async () => {
   const { clientUrl, directory, etcd, values, archived } = await archivedMember();
   const ctl = await contextOf(`--endpoints=${clientUrl}`, `--backups=${directory}`);
