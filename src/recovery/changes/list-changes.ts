@@ -2,6 +2,7 @@
 
 import { type KeyRange, prefixRange } from "../../base/key-range.ts";
 import type { Break } from "../history/ancestry.ts";
+import { watchLimitOf } from "../history/watch-limit.ts";
 import type { Target } from "../read/target.ts";
 import { TOOLS } from "./causes.ts";
 import { type Change, verbOf } from "./change.ts";
@@ -98,13 +99,15 @@ export async function listChanges(sources: WriteSources, query: ChangesQuery): P
   };
 }
 
-/** The newest changes of the cluster, within one short watch; none if that would delay its writes. */
+/** The newest changes of the cluster, within one short watch; none if that would read too much. */
 export async function latestChanges(sources: WriteSources & { readonly cluster: LiveCluster }) {
-  const [range, { history }] = [prefixRange(""), sources.cluster];
+  const [range, { client, patienceMs, history }] = [prefixRange(""), sources.cluster];
   const { current } = await history.read(range.key);
   const revision = Math.max(current - LATEST_REVISIONS, 0);
   const first = Math.max(revision - MARGIN.revisions, await history.oldest(range.key));
-  if (!(await history.mayWatch(first, current + LATEST_REVISIONS))) return [];
+  // A long watch delays no write at an etcdx member, but a shell waits for all of its values.
+  const limit = await watchLimitOf(client, patienceMs, async () => false);
+  if (current + LATEST_REVISIONS - first > limit) return [];
   const { lines } = await listChanges(sources, {
     range,
     since: { kind: "revision", revision },

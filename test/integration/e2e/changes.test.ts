@@ -8,7 +8,7 @@ import { ctlProgram } from "../../../src/commands/ctl/index.ts";
 import { deployment } from "../../../src/kubernetes/testing/sample-objects.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { runOwn } from "../golden/run-ctl.ts";
-import { archivedMember, connected } from "./archived-member.ts";
+import { archivedMember, connected, PATIENCE } from "./archived-member.ts";
 
 /** The words of a command, with a context that has these settings. */
 async function contextOf(...flags: readonly string[]) {
@@ -124,6 +124,13 @@ test("the IDs of recent changes are completed", async () => {
     "3\tdeleted /app/a\n2\tcreated /app/a\n:4\n",
   );
   expect((await ctl("__completeNoDesc changes 2")).stdout).toBe("2\n:4\n");
+});
+
+test("completion does not download a history of large values", async () => {
+  const { clientUrl, etcd } = await connected();
+  const ctl = await contextOf(`--endpoints=${clientUrl}`);
+  for (let count = 0; count < 64; count++) await etcd.put(`/app/${count}`, Buffer.alloc(1 << 20));
+  await expect.poll(async () => (await ctl("__complete changes ")).stdout, PATIENCE).toBe(":4\n");
 });
 
 test("a period that begins after the cluster's revision is an error", async () => {
