@@ -9,6 +9,8 @@ import { dateOutputToRfc3339 } from "./date-output.ts";
 const TIME =
   /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d):?(\d\d)(?::?(\d\d)(\.\d+)?)? ?(Z|UTC|[+-]\d\d:?\d\d)?)?$/i;
 const HOUR_MS = 3_600_000;
+/** The earliest time that an error suggests is rounded up to a second. */
+const ROUNDING_MS = 1000;
 
 /**
  * The point in time that a flag names, in milliseconds since 1970: a local time, one with its zone,
@@ -42,6 +44,14 @@ export function pointInTime(flag: string, text: string, nowMs = Date.now()): num
         "UTC, or an offset such as +01:00",
     );
   }
+  return unixMs;
+}
+
+/** The time of `--since`, which must have passed. */
+export function sinceTime(text: string): number {
+  const unixMs = pointInTime("since", text);
+  if (unixMs > Date.now() + ROUNDING_MS)
+    throw badArguments(`--since ${text} is in the future; times without Z or an offset are local`);
   return unixMs;
 }
 

@@ -3,7 +3,7 @@
 import type { ArchiveLocation } from "../../recovery/history/archive-choice.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import { boolFlag, type FlagValues, textFlag } from "./flag.ts";
-import { pointInTime } from "./point-in-time.ts";
+import { pointInTime, sinceTime } from "./point-in-time.ts";
 
 export const identityFlag = textFlag(
   "file or pipe with a private key of age, for encrypted backups; - for standard input",
@@ -60,6 +60,14 @@ export function recoveryTarget(text: string, flag = "to") {
 }
 
 type Target = ReturnType<typeof recoveryTarget>;
+
+/** The value of `--since`. */
+export function periodStart(text: string) {
+  const since = recoveryTarget(text, "since");
+  if (since.kind === "latest") throw badArguments("--since must be a revision or a time");
+  if (since.kind === "time") sinceTime(text);
+  return since;
+}
 
 /** The value of `--until`, which must follow the value of another flag; undefined if it is empty. */
 export function periodEnd(text: string, start: Target | undefined, startFlag: string) {

@@ -10,12 +10,9 @@ import { absenceText, type Target } from "../../recovery/read/target.ts";
 import type { Call } from "../command.ts";
 import { type Session, withClient } from "../connect.ts";
 import { badArguments } from "../failures/exit-code.ts";
-import { pointInTime } from "../flags/point-in-time.ts";
+import { pointInTime, sinceTime } from "../flags/point-in-time.ts";
 import { archiveOf, wantedTimeline } from "../flags/recovery-flags.ts";
 import { withKeys } from "./open-keys.ts";
-
-/** The earliest time that an error suggests is rounded up to a second. */
-const ROUNDING_MS = 1000;
 
 export async function diffSides(call: Call, session: Session, range: KeyRange) {
   const { values } = call;
@@ -62,8 +59,5 @@ function startOf({ values }: Call): Exclude<Target, { kind: "latest" }> | undefi
     throw badArguments("set only one of --until and --to-rev");
   if (at !== "") return { kind: "time", unixMs: pointInTime("at", at) };
   if (since === "") return revision === 0 ? undefined : { kind: "revision", revision };
-  const unixMs = pointInTime("since", since);
-  if (unixMs > Date.now() + ROUNDING_MS)
-    throw badArguments(`--since ${since} is in the future; times without Z or an offset are local`);
-  return { kind: "time", unixMs };
+  return { kind: "time", unixMs: sinceTime(since) };
 }

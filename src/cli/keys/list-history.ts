@@ -15,7 +15,7 @@ import type { Call } from "../command.ts";
 import { openSession, type Session, withClient } from "../connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { selectionFlags } from "../flags/key-flags.ts";
-import { archiveOf, periodEnd, recoveryTarget } from "../flags/recovery-flags.ts";
+import { archiveOf, periodEnd, periodStart } from "../flags/recovery-flags.ts";
 import { selectionOf, unusedText } from "../flags/selection-flags.ts";
 import { showsDifferences } from "../values/difference-text.ts";
 import { historyOf } from "./open-history.ts";
@@ -76,8 +76,7 @@ function periodQuery({ positional, values }: Call): PeriodQuery {
   const isPrefix = values.bool("prefix");
   const stray = ["values", ...Object.keys(selectionFlags)].find((name) => values.changed(name));
   if (!isPrefix && stray !== undefined) throw badArguments(`--${stray} needs --prefix`);
-  const since = values.changed("since") ? recoveryTarget(values.text("since"), "since") : undefined;
-  if (since?.kind === "latest") throw badArguments("--since must be a revision or a time");
+  const since = values.changed("since") ? periodStart(values.text("since")) : undefined;
   return {
     range: isPrefix ? prefixRange(word) : { key: encodeText(word) },
     since,

@@ -19,7 +19,7 @@ import type { Call } from "../command.ts";
 import type { Candidate } from "../completion/complete.ts";
 import { openSession, type Session } from "../connect.ts";
 import { badArguments, ExitCode } from "../failures/exit-code.ts";
-import { periodEnd, recoveryTarget } from "../flags/recovery-flags.ts";
+import { periodEnd, periodStart } from "../flags/recovery-flags.ts";
 import { differenceText } from "../values/difference-text.ts";
 import { archivedWrites, readableRange, withWrites } from "./open-writes.ts";
 import { Records } from "./records.ts";
@@ -72,8 +72,7 @@ async function showList(
   range: KeyRange,
 ) {
   const { values, reporter } = call;
-  const since = recoveryTarget(values.text("since"), "since");
-  if (since.kind === "latest") throw badArguments("--since must be a revision or a time");
+  const since = periodStart(values.text("since"));
   if (since.kind === "revision" && sources.listed === undefined)
     await sources.cluster?.history.requireReached(range.key, since.revision);
   const until = periodEnd(values.text("until"), since, "since") ?? { kind: "latest" };

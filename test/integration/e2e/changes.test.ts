@@ -143,6 +143,16 @@ test("a period that begins after the cluster's revision is an error", async () =
     });
 });
 
+test("a period that begins at a future time is a usage error", async () => {
+  const { clientUrl } = await connected();
+  const ctl = await contextOf(`--endpoints=${clientUrl}`);
+  for (const line of ["changes", "history --prefix /"])
+    expect(await ctl(`${line} --since 2999-01-01`)).toMatchObject({
+      code: 128,
+      stderr: expect.stringContaining("is in the future"),
+    });
+});
+
 test("grep searches one namespace, and rejects one that has no keys", async () => {
   const { clientUrl, etcd } = await connected();
   const ctl = await contextOf(`--endpoints=${clientUrl}`);
