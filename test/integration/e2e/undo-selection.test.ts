@@ -200,7 +200,7 @@ test("after a restore, --deleted keeps to an --until that is the archive's last 
 test("an undo changes nothing if the rest of the archive does not fit into a temporary file", async () => {
   const member = await archivedMember();
   const to = await write(member, "put /p/a good");
-  const large = Array.from({ length: 32 }, (_, at) => `put /large/${at} ${"v".repeat(1_000_000)}`);
+  const large = Array.from({ length: 96 }, (_, at) => `put /large/${at} ${"v".repeat(1_000_000)}`);
   await member.archived(await write(member, "del /p/a", ...large));
   const [node = "", program = ""] = etcdxCommand().words;
   const undo = `ctl undo --prefix /p/ --to ${to} --from ${member.directory} --endpoints ${member.clientUrl} --yes`;
