@@ -3,10 +3,10 @@
 import { formatId } from "../../core/membership/index.ts";
 import { createHostLookup } from "../../platform/host-lookup.ts";
 import { writeMarker } from "../bootstrap/index.ts";
-import { FormerCluster, fetchCluster, memberAt } from "../peers/index.ts";
+import { FormerCluster, fetchStrangersCluster, memberAt } from "../peers/index.ts";
 import type { MemberBase } from "./base.ts";
 
-/** A caller that does not respond delays a first start by this time. */
+/** A caller that does not respond delays a first start by this time, and a second for each further URL. */
 const CALLER_MS_MAX = 2000;
 
 /**
@@ -20,7 +20,7 @@ export function watchForFormerCluster(base: MemberBase): FormerCluster | undefin
   return new FormerCluster({
     timers,
     failed,
-    clusterAt: (urls) => fetchCluster(client, urls, CALLER_MS_MAX, () => {}),
+    clusterAt: (urls) => fetchStrangersCluster(client, urls, CALLER_MS_MAX),
     ownIn: (members) => {
       const named = members.filter(({ name }) => name === config.name);
       return memberAt(config.advertisePeerUrls, named, createHostLookup({ repeatsMax: 0 }));

@@ -45,6 +45,7 @@ export {
   fetchHash,
   fetchIsCorrupt,
   fetchLastBackup,
+  fetchStrangersCluster,
   fetchTimeline,
   fetchVersions,
   LONG_TIMEOUT_MS,

@@ -28,6 +28,8 @@ export interface PeerRequest {
   /** Fails after this time without data. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
+  /** `ask` rejects a longer response. */
+  readonly bytesMax?: number;
   /** For frequent requests: a handshake costs more than all of their responses. */
   readonly keepsConnection?: boolean;
   /** The socket's option: its input goes there instead of to Node's HTTP client. */
@@ -166,7 +168,7 @@ export class PeerClient {
         ...(body === undefined ? {} : { "Content-Length": String(Buffer.byteLength(body)) }),
       },
     });
-    const answered = answerTo(opened);
+    const answered = answerTo(opened, options.bytesMax);
     opened.end(body);
     return answered;
   }
@@ -197,11 +199,11 @@ function limitConnecting(opened: ClientRequest, isReady: string, limitMs: number
   opened.once("close", ready);
 }
 
-export function answerTo(opened: ClientRequest): Promise<PeerAnswer> {
+export function answerTo(opened: ClientRequest, bytesMax = ANSWER_BYTES_MAX): Promise<PeerAnswer> {
   return new Promise((resolve, reject) => {
     opened.on("error", reject);
     opened.on("response", (response) => {
-      readWhole(response, ANSWER_BYTES_MAX).then((body) => {
+      readWhole(response, bytesMax).then((body) => {
         resolve({ status: response.statusCode ?? 0, headers: response.headers, body });
       }, reject);
     });
