@@ -101,8 +101,15 @@ function urlsOf(settings: Settings, prefix: keyof typeof LISTENERS) {
 /**
  * Why a port would admit callers although its options ask for certificates.
  * @param blank the options whose key has no value, or whose variable is empty
+ * @param isFile whether the options come from a file, beside which flags have no effect
  */
-export function uncheckedCertificates(settings: Settings, blank: readonly string[]): string[] {
+export function uncheckedCertificates(
+  settings: Settings,
+  blank: readonly string[],
+  isFile: boolean,
+): string[] {
+  const spelt = (name: string): string =>
+    isFile ? (flagTable.find((row) => row.name === name)?.yaml ?? name) : `--${name}`;
   return (["", "peer-"] as const).flatMap((prefix) => {
     const [auth, ca] = [`${prefix}client-cert-auth`, `${prefix}trusted-ca-file`];
     const urls = urlsOf(settings, prefix);
@@ -113,7 +120,7 @@ export function uncheckedCertificates(settings: Settings, blank: readonly string
           socketPath === undefined && (prefix === "" || !LOOPBACK.test(hostname)),
       );
       if (!settings.bool(auth) || !isOpen) return [];
-      return `--${auth} has no effect without TLS, so every caller would be admitted: use https in --${LISTENERS[prefix][0]}, or remove the option`;
+      return `${spelt(auth)} has no effect without TLS, so every caller would be admitted: use https in ${spelt(LISTENERS[prefix][0])}, or remove the option`;
     }
     if (settings.text(ca) !== "") return [];
     const isCaBlank = blank.includes(ca) || settings.isSet(ca);
@@ -122,12 +129,12 @@ export function uncheckedCertificates(settings: Settings, blank: readonly string
         settings.list(`${prefix || "client-"}cert-allowed-${kind}`),
       );
       if (!isCaBlank || names.join("") !== "") return [];
-      return `--${ca} is blank, so --${auth} would admit a certificate of any public CA: name your CA's file, or remove the blank option to trust the system's CAs`;
+      return `${spelt(ca)} is blank, so ${spelt(auth)} would admit a certificate of any public CA: name your CA's file, or remove the blank option to trust the system's CAs`;
     }
     // etcd's sample file and Bitnami's image have a blank CA, but turn the check off explicitly.
     if (settings.isSet(auth) || settings.bool(`${prefix}auto-tls`)) return [];
     if (!isCaBlank && !blank.includes(auth)) return [];
-    return `--${isCaBlank ? ca : auth} is blank, so callers would need no certificate: name your CA's file in --${ca}, or set --${auth}=false`;
+    return `${spelt(isCaBlank ? ca : auth)} is blank, so callers would need no certificate: name your CA's file in ${spelt(ca)}, or set ${spelt(auth)} to false`;
   });
 }
 

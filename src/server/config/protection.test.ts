@@ -120,12 +120,16 @@ test.each([
   [`${TLS_FILE}  client-cert-auth: false\n  trusted-ca-file:`, ""],
   [
     `${CLIENTS}: { client-cert-auth: true, trusted-ca-file: ca }`,
-    "use https in --listen-client-urls",
+    "use https in listen-client-urls",
   ],
   ["peer-transport-security: { client-cert-auth: true }", ""],
   [
     "listen-peer-urls: http://0.0.0.0:1\npeer-transport-security: { client-cert-auth: true }",
-    "use https in --listen-peer-urls",
+    "use https in listen-peer-urls",
+  ],
+  [
+    `listen-peer-urls: ${HTTPS}\npeer-transport-security: { cert-file: c, key-file: k, peer-client-cert-auth: false, trusted-ca-file: "" }`,
+    "or set peer-transport-security.client-cert-auth to false",
   ],
   ["ETCD_PEER_CLIENT_CERT_AUTH: true", "write it as peer-transport-security.client-cert-auth,"],
   ["client-cert-auth: 'false'", ""],
