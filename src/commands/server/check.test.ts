@@ -161,3 +161,8 @@ test("a file takes our durations as the flags do, and names the section of a TLS
   expect(answer.rows.get("backup-interval")).toBe(`${path} 30m0s`);
   expect(answer.warnings.join()).toContain("(did you mean client-transport-security.cert-file?)");
 });
+
+test("it says when a start would refuse --force-new-cluster", async () => {
+  const { warnings } = await ask([`--data-dir=${tempDir()}`, "--force-new-cluster"]);
+  expect(warnings).toContainEqual(expect.stringContaining("refuses --force-new-cluster if"));
+});

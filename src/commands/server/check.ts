@@ -10,6 +10,11 @@ import {
   type ServerConfig,
 } from "../../server/config/index.ts";
 
+/** Both conditions need the WAL and the store, which a running member keeps changing. */
+const FORCED =
+  "the start refuses --force-new-cluster if this member forms a quorum with those that run, or if its last start " +
+  "had the flag too and the cluster has other voters: remove the flag unless they are lost";
+
 /** What only this machine and its peers show. */
 async function examine(config: ServerConfig): Promise<readonly PreflightFinding[]> {
   try {
@@ -27,6 +32,7 @@ async function examine(config: ServerConfig): Promise<readonly PreflightFinding[
   ]);
   return [
     ...migration,
+    ...(config.forceNewCluster ? [{ level: "warning", text: FORCED } as const] : []),
     ...certificateFindings(config),
     ...problems.map((text) => ({ level: "problem", text }) as const),
   ];

@@ -114,10 +114,9 @@ export function uncheckedCertificates(
     const [auth, ca] = [`${prefix}client-cert-auth`, `${prefix}trusted-ca-file`];
     const urls = urlsOf(settings, prefix);
     if (!urls.some(isSecure)) {
-      // A single member often has the options of a cluster, and the default peer URL.
+      // A single member often has the options of a cluster, and the default URLs.
       const isOpen = urls.some(
-        ({ socketPath, hostname }) =>
-          socketPath === undefined && (prefix === "" || !LOOPBACK.test(hostname)),
+        ({ socketPath, hostname }) => socketPath === undefined && !LOOPBACK.test(hostname),
       );
       if (!settings.bool(auth) || !isOpen) return [];
       return `${spelt(auth)} has no effect without TLS, so every caller would be admitted: use https in ${spelt(LISTENERS[prefix][0])}, or remove the option`;
@@ -141,7 +140,9 @@ export function uncheckedCertificates(
 /** Stricter than a hint: scripts have variables such as `ETCD_CLIENT_CA_FILE` and `ETCD_BACKUP_S3`. */
 function isSlipFor(name: string, { env }: FlagRow): boolean {
   const letters = (text: string): string => [...text.replaceAll("_", "")].sort().join("");
-  return `${name}_FILE` === env || letters(name) === letters(env) || editDistance(name, env) <= 1;
+  // One letter makes another word of a short one, as in `ETCD_BACKUP_TZ`.
+  const isTypo = !/_.{1,3}$/.test(env) && editDistance(name, env) <= 1;
+  return `${name}_FILE` === env || letters(name) === letters(env) || isTypo;
 }
 
 /** Whether there is something that this option would protect. */

@@ -118,8 +118,9 @@ test.each([
   [`${TLS_FILE}  client-cert-auth: true`, ""],
   [`${TLS_FILE}  trusted-ca-file:`, "would need no certificate"],
   [`${TLS_FILE}  client-cert-auth: false\n  trusted-ca-file:`, ""],
+  [`${CLIENTS}: { client-cert-auth: true, trusted-ca-file: ca }`, ""],
   [
-    `${CLIENTS}: { client-cert-auth: true, trusted-ca-file: ca }`,
+    `listen-client-urls: http://0.0.0.0:1\nadvertise-client-urls: http://a:1\n${CLIENTS}: { client-cert-auth: true, trusted-ca-file: ca }`,
     "use https in listen-client-urls",
   ],
   ["peer-transport-security: { client-cert-auth: true }", ""],
@@ -154,7 +155,7 @@ test.each<[Record<string, string>, string]>([
   [{ ETCD_CLIENT_CERT_AUHT: "false" }, ""],
   [{ ETCD_BACKUP_RECIPIENT: RECIPIENT }, "write it as ETCD_BACKUP_RECIPIENTS,"],
   [{ ETCD_CLIENT_CA_FILE: "a", ETCD_CLIENT_CRT_FILE: "b", ETCD_CLIENT_CERT_PATH: "c" }, ""],
-  [{ ETCD_BACKUP_S3: "a", ETCD_BACKUP_PORT: "tcp://10.0.0.1:80" }, ""],
+  [{ ETCD_BACKUP_S3: "a", ETCD_BACKUP_TZ: "UTC", ETCD_BACKUP_PORT: "tcp://10.0.0.1:80" }, ""],
 ])("with TLS, the variables %j have the problem %j", (variables, problem) => {
   expect(withVariables({ ...TLS_VARIABLES, ...variables }).problems).toEqual(problemsWith(problem));
 });
