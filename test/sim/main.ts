@@ -7,8 +7,8 @@
 // npm run sim -- --seed 42 --trace             one run, with all its events
 // npm run sim -- --seed 42 --faults '[…]'      the same with other faults
 //
-// Exits with 1 if a guarantee was violated, if a batch of at least `COVERED_SEEDS` seeds has not
-// seen every named event, if too many histories were too large to judge, or if the time limit (an
+// Exits with 1 if a guarantee was violated, if a batch of at least `COVERED_SEEDS` seeds without
+// `--name` has not seen every named event, if too many histories were too large to judge, or if the time limit (an
 // hour by default) has ended a batch early. With `--minutes` and no `--seeds`, that end is no failure.
 
 import { fileURLToPath } from "node:url";
@@ -95,6 +95,7 @@ async function runMany(): Promise<void> {
           report(await simulate({ ...options.run, seed })),
         )
       : await runBatch(options, report);
+  tally.needsAllEvents = tuning === undefined;
   for (const line of tally.describe()) console.log(line);
   const asksOnlyForTime = values.minutes !== undefined && values.seeds === undefined;
   const isShort = !asksOnlyForTime && tally.seeds < options.seeds;

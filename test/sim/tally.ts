@@ -30,6 +30,8 @@ export interface RunSummary {
 export class Tally {
   readonly coverage = new Coverage();
   readonly #startMs = performance.now();
+  /** False if all runs have the same options, since some events need an option. */
+  needsAllEvents = true;
   seeds = 0;
   simulatedMs = 0;
   cpuMs = 0;
@@ -64,7 +66,7 @@ export class Tally {
   }
 
   get missesEvents(): boolean {
-    return this.seeds >= COVERED_SEEDS && this.coverage.missing.length > 0;
+    return this.needsAllEvents && this.seeds >= COVERED_SEEDS && this.coverage.missing.length > 0;
   }
 
   get isTooUndecided(): boolean {
