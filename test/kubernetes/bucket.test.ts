@@ -91,7 +91,7 @@ test.runIf(canRun).each(HELMS)(
       .poll(() => release.run(`${inPod} snapshot list s3://my-backups/etcd -w table`))
       .toMatch(new RegExp(`revision ${revision + 1}\\b`));
 
-    const [rehearse, endRehearsal] = procedure("Rehearse a restore");
+    const [rehearse, endRehearsal] = procedure("With a second release", "restore.md");
     await release.createCertificates("trial-etcd");
     expect(await release.run(rehearse)).toContain(`to revision ${revision + 1}`);
     await expect
@@ -101,7 +101,7 @@ test.runIf(canRun).each(HELMS)(
     const records = await release.run("ls s3/my-backups/etcd/.records");
     expect(records.match(/^timeline-/gm)).toHaveLength(1);
 
-    const [uninstall, install, finish] = procedure("Restore from the bucket");
+    const [, , uninstall, install, , finish] = procedure("The Helm chart", "restore.md");
     await release.run(`${uninstall} kubectl delete pvc --all`);
     await release.run("helm install etcd deploy/helm/etcdx -f values.yaml");
     await expect

@@ -61,7 +61,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
   });
 
   test("creates no cluster after the loss of all data, and restores a backup", async () => {
-    const [list, copy, uninstall, install] = procedure("Restore a backup");
+    const [list, copy, uninstall, , install] = procedure("The Helm chart", "restore.md");
     const before = await release.read();
     const newest = async () => {
       const script = "kubectl exec etcd-$i -c etcd -- etcdx util snapshot list /backups/etcd";

@@ -40,7 +40,7 @@ function scriptOf(page: string, mark: Mark): string {
   const blocks = blocksOf(page).filter((block) => block.mark === `sh${mark}`);
   const script = blocks.map(({ text }) => text).join("");
   // The page must not save the backup itself: pasted during an incident, that would overwrite the good one.
-  const needsBackup = page === "disaster-recovery.md" && mark === "";
+  const needsBackup = page === "changes.md" && mark === "";
   return needsBackup ? `etcdx ctl snapshot save backup.db\n${script}` : script;
 }
 
@@ -99,6 +99,33 @@ test.each(sampleOf(pagesWith(""), 2))(
       const address = `127.0.0.1:${server.ports.client}`;
       const environment = { ETCDCTL_ENDPOINTS: address };
       await run(script.replaceAll(MEMBER, address), { shell: BASH, environment });
+    } finally {
+      await server.dispose();
+    }
+  },
+  TIMEOUT_MS,
+);
+
+/** The steps of a new user, who starts the backup in another terminal, and reads an ID from a list. */
+function firstUndo(): string {
+  const [context, backup, mistake] = blocksOf("changes.md", "Set it up").map(({ text }) => text);
+  const [list, , undo] = blocksOf("changes.md", "Revert a change").map(({ text }) => text.trim());
+  return `${context}
+    ${backup?.trim()} &
+    until ls /var/lib/etcdx-backup/backups/*.db; do kill -0 $!; sleep 0.2; done
+    ${mistake}
+    change=$(${list} | awk '/deleted 2 keys/ { print $1 }')
+    ${undo?.replace(/\d+-\d+$/, "$change")} --yes
+    [ "$(etcdx ctl get /demo/port --print-value-only)" = 5432 ]`;
+}
+
+test(
+  "a new user records a cluster, and reverts a change",
+  async () => {
+    const server = await ServerProcess.start(command, {});
+    try {
+      const script = firstUndo().replaceAll(MEMBER, `127.0.0.1:${server.ports.client}`);
+      await run(script, { shell: BASH, environment: { ETCDX_CONFIG_DIR: tempDir() } });
     } finally {
       await server.dispose();
     }

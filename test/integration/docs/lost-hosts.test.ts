@@ -65,7 +65,7 @@ test.runIf(canRun)(
         machine,
       );
 
-    book.follow("object-storage.md", "Restore to new hosts");
+    book.follow("restore.md", "New hosts");
     book.add(`etcdx ctl get --prefix w/ --keys-only | sort >restored
     awk -v last=$revision '$2 <= last { print $1 }' written | sort >needed
     [ -s needed ] && [ -z "$(comm -13 restored needed)" ] || exit 1
@@ -73,7 +73,7 @@ test.runIf(canRun)(
     etcdx ctl lease timetolive $lease --keys | grep -F '[leased]'
     etcdx ctl --client-config=etcdx-cluster/clients/app/client.json get /app/greeting | grep hello`);
 
-    book.follow("object-storage.md", "Rehearse a restore");
+    book.follow("restore.md", "On a spare machine");
     book.add(`etcdx ctl --client-config=trial/admin/client.json get /app/greeting | grep hello
     on 4 'logged etcdx "made a backup"'
     ssh root@10.0.0.4 systemctl stop etcdx

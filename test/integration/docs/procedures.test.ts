@@ -60,7 +60,7 @@ test.runIf(runsAll)("a cluster recovers from quorum loss", options, async () => 
 });
 
 test.runIf(runsAll)("a prefix, then the cluster, returns to a revision", options, async () => {
-  const page = "point-in-time-recovery.md";
+  const ofMember = (text: string) => text.replace("etcdx-backup", "etcdx/backups");
   const book = await tlsCluster("archive: true\narchive-interval: 100ms\n");
   book.add("until ls /var/lib/etcdx/backups/*.db; do sleep 0.2; done", 1);
   book.add("etcdx ctl put /app/db 1; etcdx ctl put /app/flag 1; REVISION=4");
@@ -69,13 +69,12 @@ test.runIf(runsAll)("a prefix, then the cluster, returns to a revision", options
     "until etcdx util snapshot list /var/lib/etcdx/backups | grep 'revision 6'; do sleep 0.2; done",
     1,
   );
-  book.follow(page, "Undo a mistake under a prefix");
+  book.follow("changes.md", "Undo a mistake under a prefix", 1, [], ofMember);
   book.add(`etcdx ctl put lost 1\n${expectKeys("https", "/app/db /app/flag a lost")}`);
   for (const machine of [1, 2, 3])
     book.add(`cp -r $MACHINES/n1/var/lib/etcdx/backups /var/lib/etcdx/recovery`, machine);
-  book.follow("backup.md", "Restore a cluster", 1, [1, 2]);
-  book.follow(page, "Restore a cluster to a point in time");
-  book.follow("backup.md", "Restore a cluster", 1, [3]);
+  book.add('SOURCE="--from /var/lib/etcdx/recovery --to $REVISION"');
+  book.follow("restore.md", "Members of etcdx", 1, [1]);
   book.add(expectKeys("https", "/app/db /app/flag a"));
   await book.run();
 });
@@ -84,7 +83,8 @@ test.runIf(runsAll)("a backup is restored", options, async () => {
   const book = await tlsCluster();
   book.add(`${expectKeys("https", "a")}\netcdx ctl snapshot save backup.db; etcdx ctl put lost 1`);
   loseDisk(book, 2);
-  book.follow("backup.md", "Restore a cluster");
+  book.add("SOURCE=/var/lib/etcdx/backup.db");
+  book.follow("restore.md", "Members of etcdx");
   book.add(`etcdx ctl put b 1\n${expectKeys("https", "a b")}`);
   await book.run();
 });

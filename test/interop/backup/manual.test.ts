@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Follows docs/continuous-backup.md under systemd, with mutual TLS and authentication, through five mistakes.
+// Follows docs/continuous-backup.md, and the undo and the restore that it links to, through five mistakes.
+// The members run under systemd, with mutual TLS and authentication.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -12,7 +13,8 @@ import { etcdRunbook } from "../etcd-runbook.ts";
 import { RELEASES } from "../observer/observed-cluster.ts";
 
 const PAGE = "continuous-backup.md";
-const RESTORE = "Restore the cluster to a point in time";
+const UNDO = ["changes.md", "Bring back deleted keys", 4] as const;
+const RESTORE = ["restore.md", "Members of etcd", 4, [0, 4]] as const;
 const CHECKS = `
 export ETCDCTL_ENDPOINTS=https://10.0.0.1:2379,https://10.0.0.2:2379,https://10.0.0.3:2379
 restorable() { curl -s http://10.0.0.4:2392/metrics | sed -n "s/^etcdx_backup_restorable_seconds //p"; }
@@ -35,12 +37,11 @@ test.runIf(orLeftOut(canBoot(), NO_MACHINES)).each(RELEASES)(
       version,
       "auto-compaction-mode: periodic\nelection-timeout: 5000\n",
     );
-    const restoreSteps = [0, 4];
     book.add(CHECKS);
     // Only root can read the credentials, as on most platforms.
     book.add("mkdir -m 700 /etc/etcdx; install -m 600 ca.pem root.pem root.key /etc/etcdx", 4);
     book.follow(PAGE, "Start it", 4, [0, 3]);
-    book.follow(PAGE, "Rehearse an undo");
+    book.follow(PAGE, "Verify the files");
     // On a busy machine, `doctor` rightly warns of slow members.
     book.add('etcdx() { command etcdx "$@" || [ $1 = doctor ]; }');
     book.follow(PAGE, "Monitor it", 4, [0, 2]);
@@ -48,33 +49,33 @@ test.runIf(orLeftOut(canBoot(), NO_MACHINES)).each(RELEASES)(
 
     // A deleted prefix, noticed after a compaction.
     book.add("REVISION=$(put /app/a good); etcdx ctl del --prefix /app/; compact; archived");
-    book.follow(PAGE, "Undo a deleted prefix");
+    book.follow(...UNDO);
     book.add('expect_values "good 1"');
 
     // An overwritten value, while the service is killed.
     book.add("systemctl kill --signal=KILL etcdx-backup", 4);
     book.add("REVISION=$(put /app/a better); put /app/a bad; archived; compact; archived");
-    book.follow(PAGE, "Undo a deleted prefix", 4, [], (text) => text.replace(" --deleted", ""));
+    book.follow(...UNDO, [], (text) => text.replaceAll(" --deleted", ""));
     book.add('expect_values "better 1"');
 
     // A bad rollout, of which only the time is known.
     book.add(
       "put /app/a best; archived; REVISION=$(date -u +%FT%T.%3NZ); put /app/a bad; put /app/b bad; archived",
     );
-    book.follow(PAGE, RESTORE, 4, restoreSteps);
+    book.follow(...RESTORE);
     book.add(`expect_values "best 1"; etcdx ctl lease timetolive $LEASE --keys | grep /app/leased
       version 1 | grep '"etcdserver":"${version}'; archived`);
 
     // A delete right after that restore.
     book.add("REVISION=$(put /app/a restored); etcdx ctl del /app/a; compact; archived");
-    book.follow(PAGE, "Undo a deleted prefix");
+    book.follow(...UNDO);
     book.add('expect_values "restored 1"; put /app/a last; archived; REVISION=latest');
 
     // All members lose their data.
     for (const machine of [1, 2, 3]) book.add("systemctl stop etcd; rm -r /var/lib/etcd", machine);
-    book.follow(PAGE, "Restore a snapshot file");
+    book.follow("restore.md", "Other platforms");
     book.add("etcdx ctl get /app/a --snapshot snapshot.db | grep last", 4);
-    book.follow(PAGE, RESTORE, 4, restoreSteps);
+    book.follow(...RESTORE);
     book.add('expect_values "last 1"; archived');
     expect(await book.run()).not.toMatch(
       /Warning: (?!using timeline|this reverts|Ignoring extra certs)/,

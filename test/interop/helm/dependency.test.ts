@@ -209,8 +209,8 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("as a dependency, the ch
   });
 
   test.each([
-    ["Restore from the bucket", /--timeline/],
-    ["Rehearse a restore", /--timeline|LoadBalancer|production/],
+    ["The Helm chart", /--timeline/],
+    ["With a second release", /--timeline|LoadBalancer|production/],
   ])(
     "leaves out what the procedure %j must not take from saved values",
     async (title, unwanted) => {
@@ -219,7 +219,7 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("as a dependency, the ch
         restore: { from: "s3://my-backups/etcd", history: "1a2b.1.3c4d" },
         service: { type: "LoadBalancer", labels: own, annotations: own },
       };
-      const install = blocksOf("kubernetes.md", title).find(({ text }) =>
+      const install = blocksOf("restore.md", title).find(({ text }) =>
         text.includes("helm install"),
       );
       const flags = install?.text.replace('"$TO"', "latest").match(/--set \S+/g) ?? [];

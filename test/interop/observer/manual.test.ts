@@ -14,8 +14,7 @@ import { RELEASES } from "./observed-cluster.ts";
 
 const boots = orLeftOut(canBoot(), NO_MACHINES);
 const PAGE = "observer.md";
-const SHARED = "continuous-backup.md";
-const RESTORE = "Restore the cluster to a point in time";
+const RESTORE = ["restore.md", "Members of etcd", 4] as const;
 const forObserver = (text: string): string => text.replaceAll("etcdx-backup", "etcdx-observer");
 const unit = (name: string): string => readFileSync(join(root, `deploy/${name}.service`), "utf8");
 const CHECKS = `
@@ -51,12 +50,14 @@ test.runIf(boots).each(RELEASES)(
     // On a busy machine, `doctor` rightly warns of slow members.
     book.add('etcdx() { command etcdx "$@" || [ $1 = doctor ]; }');
     book.follow(PAGE, "Evidence");
-    book.follow(SHARED, "Undo a deleted prefix", 4, [], forObserver);
+    book.follow("changes.md", "Bring back deleted keys", 4, [], (text) =>
+      text.replaceAll("etcdx-backup", "etcdx-observer/backups"),
+    );
     book.add(`expect_values "good 1"
     put /app/a better; archived; REVISION=$(date -u +%FT%T.%3NZ); put /app/a bad; archived`);
-    book.follow(SHARED, RESTORE, 4, [0, 3], forObserver);
-    book.follow(PAGE, RESTORE);
-    book.follow(SHARED, RESTORE, 4, [3, 4], forObserver);
+    book.follow(...RESTORE, [0, 3], forObserver);
+    book.follow("restore.md", "With an observer");
+    book.follow(...RESTORE, [3, 4], forObserver);
     book.add(`expect_values "better 1"; etcdx ctl lease timetolive $LEASE --keys | grep /app/leased
     version 1 | grep '"etcdserver":"${version}'; put /app/a restored; archived`);
     book.follow(PAGE, "Leave");
