@@ -2,7 +2,8 @@
 
 import { GrpcCode } from "../api/rpc-errors.ts";
 import { Fifo } from "../base/fifo.ts";
-import { encodeMessage } from "../http2/encode.ts";
+import { encodeMessage, encodePrefix } from "../http2/encode.ts";
+import { FRAME_BYTES_MAX } from "../http2/frames.ts";
 import type { HeaderEntry } from "../http2/hpack/header-entry.ts";
 import { MessageAssembly, type MessageSink } from "../http2/message-assembly.ts";
 import { RpcError } from "./errors.ts";
@@ -33,7 +34,7 @@ export class Call implements LinkCall, MessageSink {
   readonly #sink: ResponseSink;
   readonly #bytesMax: number;
   readonly #assembly = new MessageAssembly(this, Buffer.allocUnsafeSlow);
-  readonly #unsent = new Fifo<Buffer>();
+  readonly #unsent = new Fifo<Uint8Array>();
   /** Sent bytes of the first of them. */
   #taken = 0;
   readonly #answerFields = new Map<string, string>();
@@ -57,10 +58,14 @@ export class Call implements LinkCall, MessageSink {
     carrier.begin(this);
   }
 
-  /** Adds a message to the request; after the last one, only the answer is awaited. */
+  /** Adds a message to the request; its bytes must not change any more. After the last one, only the answer is awaited. */
   write(message: Uint8Array, isLast = false): void {
     if (this.#isOver) return;
-    this.#unsent.push(encodeMessage(message));
+    // Copies of large messages cause full garbage collections.
+    if (message.length > FRAME_BYTES_MAX) {
+      this.#unsent.push(encodePrefix(message));
+      this.#unsent.push(message);
+    } else this.#unsent.push(encodeMessage(message));
     this.#isRequestWhole = isLast;
     this.#carrier?.continue(this);
   }
@@ -80,7 +85,7 @@ export class Call implements LinkCall, MessageSink {
   }
 
   /** The next bytes of the request, at most `bytesMax`. */
-  take(bytesMax: number): Buffer {
+  take(bytesMax: number): Uint8Array {
     const first = this.#unsent.first ?? Buffer.alloc(0);
     const bytes = first.subarray(this.#taken, this.#taken + bytesMax);
     this.#taken += bytes.length;
