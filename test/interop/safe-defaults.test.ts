@@ -87,6 +87,7 @@ async function misplacedKey(command: ServerCommand): Promise<boolean> {
   writeFileSync(file, JSON.stringify(settings));
   const server = await ServerProcess.begin(command, {
     ports: { client, peer },
+    dataDir: settings["data-dir"],
     args: [`--config-file=${file}`],
   });
   onTestFinished(() => server.dispose());
