@@ -8,13 +8,15 @@ import type { Options } from "./options.ts";
 import { headRowOf, optionalPartOf, rowsOf, tablesOf } from "./pages.ts";
 import { caption, type Figure, prefixTable, valueIn } from "./report.ts";
 import { newDirectory, repeatStarts, reportFailure } from "./starts.ts";
-import { balancedOrder, SAMPLES_MIN } from "./statistics.ts";
+import { balancedOrder, SAMPLES_MIN, sum } from "./statistics.ts";
 import { Plane, WINDOW_SECONDS } from "./steady-plane.ts";
-import { figuresByPeriod, periodText, STEADY_ROWS } from "./steady-state.ts";
+import { figuresByPeriod, LONG_RUN_SECONDS, periodText, STEADY_ROWS } from "./steady-state.ts";
 import { slowestSyncMs } from "./sync-probe.ts";
 
 /** After the first minute, that is one compaction, one revoke of a lease, and three lists. */
 const DURATION_SECONDS = 90;
+/** Up to this load, Node needs minutes to optimize the code, so the runs are long. */
+const LIGHT_NODES_MAX = 400;
 const SETUP_SECONDS = 15;
 const WRITTEN_ROW = `whole run: ${DEVICE_ROWS.deviceBytes}`;
 const SYNC_ROW = "whole run: slowest sync of a plain file, ms";
@@ -22,10 +24,12 @@ const LOGGED_ROWS = [STEADY_ROWS.writeP99, SYNC_ROW, STEADY_ROWS.cpu, STEADY_ROW
 
 const nodesText = (nodes: number) => `${nodes.toLocaleString("en-US")} nodes`;
 const rowAt = (nodes: number, row: string) => `${nodesText(nodes)}: ${row}`;
+const durationAt = (nodes: number, { duration }: Options) =>
+  duration ?? (nodes <= LIGHT_NODES_MAX ? LONG_RUN_SECONDS : DURATION_SECONDS);
 
 /** A run that fails has no figures. That fails the benchmark, but the other runs are still published. */
 async function measure(command: ServerCommand, nodes: number, options: Options): Promise<Figure[]> {
-  const { duration = DURATION_SECONDS } = options;
+  const duration = durationAt(nodes, options);
   const name = `${command.name}, ${nodesText(nodes)}`;
   let figures: Figure[] = [];
   try {
@@ -72,13 +76,14 @@ export function listCurve() {
   return [{ name: "curve", text: "the steady state at several loads" }];
 }
 
-export function curveSeconds({ starts = SAMPLES_MIN, duration, loads, commands }: Options): number {
-  const runs = commands.length * starts * loads.length;
-  return runs * ((duration ?? DURATION_SECONDS) + SETUP_SECONDS);
+export function curveSeconds(options: Options): number {
+  const { starts = SAMPLES_MIN, loads, commands } = options;
+  const seconds = sum(loads.map((nodes) => durationAt(nodes, options) + SETUP_SECONDS));
+  return commands.length * starts * seconds;
 }
 
 export async function runCurve(_names: readonly string[], options: Options): Promise<string> {
-  const { commands, loads, starts = SAMPLES_MIN, duration = DURATION_SECONDS } = options;
+  const { commands, loads, starts = SAMPLES_MIN } = options;
   const comparison = await repeatStarts("curve", { ...options, starts }, async (start) => {
     const figures = commands.map((): Figure[] => []);
     for (const [turn, nodes] of loads.entries()) {
@@ -88,8 +93,11 @@ export async function runCurve(_names: readonly string[], options: Options): Pro
     }
     return figures;
   });
+  const periods = loads.map(
+    (nodes) => `${periodText(durationAt(nodes, options))} at ${nodesText(nodes)}`,
+  );
   return [
-    caption(`Three members, ${periodText(duration)}`, comparison),
+    caption(`Three members, ${periods.join(", ")}`, comparison),
     ...loads.map((nodes) => prefixTable(comparison, nodesText(nodes))),
   ].join("\n\n");
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The README's table. It is derived from the pages of the benchmark, since the parts that write
-// those may run separately. A row whose source is not published is omitted.
+// those may run separately. A row without a published source or a verdict is omitted.
 
 import { MEDIAN_ROW } from "./cluster/main.ts";
 import { readCurve } from "./curve.ts";
@@ -51,30 +51,20 @@ interface Source {
 const FAULTS = [
   ["The leader's process crashes: pause in writes", "kill-leader", "write gap, s"],
   ["The leader's WAL disk stalls: failed requests", "stalled-wal-leader", "failed, %"],
-  ["The leader's data disk stalls: failed requests", "stalled-store-leader", "failed, %"],
-  ["The leader is partitioned: failed requests", "partition-leader", "failed, %"],
-  ["A flood of writes: failed requests of other clients", "flood", "failed, %"],
-  ["The leader is short of CPU: a slow request (p99)", "cpu-starvation-leader", "p99, ms"],
 ] as const;
-/** The title, the row of the steady state, and the unit. */
+/** The title, the row of the steady state, and the unit: for the lightest load, and for the heaviest. */
 const STEADY = [
-  ["CPU time of all members", STEADY_ROWS.cpu, "millicores"],
-  ["a typical write", STEADY_ROWS.writeMedian, "ms"],
-  ["a slow write (p99)", STEADY_ROWS.writeP99, "ms"],
-  ["a list of all pods", STEADY_ROWS.list, "ms"],
-  ["memory of a member", STEADY_ROWS.memory, "MiB"],
+  [
+    ["CPU time of all members", STEADY_ROWS.cpu, "millicores"],
+    ["a slow write (p99)", STEADY_ROWS.writeP99, "ms"],
+    ["memory of a member", STEADY_ROWS.memory, "MiB"],
+  ],
+  [["a typical write", STEADY_ROWS.writeMedian, "ms"]],
 ] as const;
 /** The title, the scenario, its row, and the unit. */
 const SCENARIOS = [
   ["One `etcdctl get`, from start to exit", "ctl-get", "`etcdctl get`, ms", "ms"],
   ["A follower restarts under load", "follower-restart", "until it has caught up, ms", "ms"],
-  [
-    "A million keys: a restart",
-    "large-store",
-    "restart until the first linearizable read, ms",
-    "ms",
-  ],
-  ["A million keys: the store's file", "large-store", "store file, MiB", "MiB"],
 ] as const;
 
 const numberOf = (cell = "") => Number.parseFloat(cell.replace(/[*,]/g, ""));
@@ -145,7 +135,6 @@ function measuredRow(text: string, name: string, title: string, unit: string): R
     const [value, reference] = [numberOf(cells[column]), numberOf(cells[etcd])];
     const ratio = numberOf(ratioCell) || (value === reference ? 1 : value / reference);
     const verdict = verdictOf(ratio, ratioCell, unit.endsWith("/s"));
-    if (cells[column] === "" && Number.isNaN(ratio)) return { text: "no result", verdict };
     if (cells[column] === "") return { text: `${Math.round(ratio * 100)} %`, verdict };
     return { text: `${cells[column]} ${unit}`.trim(), verdict };
   };
@@ -163,7 +152,7 @@ function measuredRow(text: string, name: string, title: string, unit: string): R
 function steadySource(page: string): Source {
   const { caption, loads } = readCurve(page);
   const ends = loads.filter((_, at) => at === 0 || at === loads.length - 1);
-  const rows = ends.flatMap(({ nodes, rows: cells, text }) => {
+  const rows = ends.flatMap(({ nodes, rows: cells, text }, end) => {
     const load = `${nodes.toLocaleString("en-US")} nodes`;
     // Latencies omit failed requests, so those of any server are shown.
     const failures = cells.filter(
@@ -171,7 +160,7 @@ function steadySource(page: string): Source {
         name.endsWith(STEADY_ROWS.failures) && values.some((value) => numberOf(value) > 0),
     );
     return [
-      ...STEADY.flatMap(([title, name, unit]) =>
+      ...(STEADY[end] ?? []).flatMap(([title, name, unit]) =>
         measuredRow(text, name, `${load}: ${title}`, unit),
       ),
       ...failures.flatMap(([name = ""]) => measuredRow(text, name, `${load}: ${name}`, "")),
@@ -223,7 +212,7 @@ export function headline(page: string, faultPage: string): string {
     throughputSource(page),
     scenarioSource(page),
   ].filter(({ rows }) => rows.length > 0);
-  const rows = sources.flatMap((source) => source.rows);
+  const rows = sources.flatMap((it) => it.rows).filter(({ own }) => own.verdict !== NOT_KNOWN);
   const cells = rows.map(({ title, etcd, own: { text, verdict } }) => [
     title,
     etcd,

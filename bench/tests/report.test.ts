@@ -121,8 +121,6 @@ test("the README has the lightest and the heaviest load, and the worst workload"
   expect(rowsOf(text).map((cells) => cells.join(" | "))).toEqual([
     "400 nodes: CPU time of all members | 100 millicores | 300 millicores | worse",
     "400 nodes: memory of a member | 10 MiB | 20 MiB | worse",
-    "5,000 nodes: CPU time of all members | 1,500 millicores | 1,500 millicores | about the same",
-    "5,000 nodes: memory of a member | 200 MiB | 50 MiB | **better**",
     "Full load: throughput, median of all workloads | 100 % | 300 % | **better**",
     "Full load: the worst workload, `y` | 2 ops/s | 1 ops/s | worse",
   ]);
@@ -139,7 +137,7 @@ test.each([
   ["0 | 0", "0 | 0 | about the same"],
   ["995 | 1,000", "1,000 | 995 | about the same"],
   ["10 | 20", "20 | 10 | **better**"],
-  [" | 20", "20 | no result | not known"],
+  [" | 20", undefined],
 ])("a single measurement of %s gives the README's cells %s", (measured, cells) => {
   const table = `|  | etcdx | etcd 3.7.5 |\n| --- | --: | --: |\n| until it has caught up, ms | ${measured} |`;
   const page = replacePart(
@@ -147,7 +145,8 @@ test.each([
     "scenarios",
     () => `### follower-restart\n\n${table}`,
   );
-  expect(headline(page, "").replaceAll(" ms", "")).toContain(`| ${cells} |`);
+  const [row] = rowsOf(headline(page, "").replaceAll(" ms", ""));
+  expect(row?.slice(1).join(" | ")).toBe(cells);
 });
 
 test("one start with many failed requests is not averaged away", () => {
