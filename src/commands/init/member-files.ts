@@ -113,6 +113,7 @@ else
     [ ! -e "$file" ] || fail "$file belongs to another installation: move it away"
   done
 fi
+${checkOfAuthorities(name, clusterId)}
 
 id etcdx >/dev/null 2>&1 || useradd --system --user-group --home-dir /var/lib/etcdx etcdx
 mkdir -p /etc/etcdx
@@ -144,6 +145,24 @@ configure $state
 [ -e /etc/systemd/system/etcdx.service ] || install -D -m 644 etcdx.service /etc/systemd/system/etcdx.service
 systemctl daemon-reload
 ${restoreOrStart(name)}`;
+}
+
+/** The part of the script that keeps a CA out once an operator has replaced it on the machine. */
+function checkOfAuthorities(name: string, clusterId: string): string {
+  // In DER, the 91 bytes of a P-256 public key follow the subject. Both stay when a CA is extended.
+  const pattern = `${Buffer.from(`-ca ${clusterId}`).toString("hex")}3059.{178}`;
+  return `# Prints the name and the public key of the CA that etcdx init created, if the file has it.
+own_ca() {
+  sed -n '/-BEGIN/,/-END/p' "$1" | grep -v -e ----- | tr -d '\\r' | base64 -d |
+    od -An -v -tx1 | tr -d ' \\n' | grep -Eo '${pattern}'
+}
+for file in peer-ca.pem client-ca.pem; do
+  if [ -s /etc/etcdx/$file ] && own=$(own_ca $file) && ! own_ca /etc/etcdx/$file | grep -qF "$own"; then
+    fail "${name}/$file has a CA that this machine no longer trusts, and whose key may have leaked." \\
+      "Keep the machine's certificates with: cp /etc/etcdx/*.pem /etc/etcdx/*.key $PWD/" \\
+      "(to trust that CA again, delete /etc/etcdx/$file). Then repeat this script"
+  fi
+done`;
 }
 
 /** The part of the script that installs the variables, and sets `config`. */

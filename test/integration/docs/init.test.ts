@@ -68,6 +68,24 @@ test.runIf(runsAll)("the first member of a grown cluster never bootstraps", opti
   await book.run();
 });
 
+test.runIf(runsAll)("an installation extends a CA, but revives none", options, async () => {
+  const book = await runbook();
+  const install = "ssh root@10.0.0.1 sh n1/install.sh";
+  book.add("etcdx init n1=10.0.0.1:2379; cp etcdx-cluster/n1/peer-ca.pem first.pem");
+  book.add("etcdx init renew --days=3650; cmp -s first.pem etcdx-cluster/n1/peer-ca.pem && exit 1");
+  book.add("cmp etcdx-cluster/n1/peer-ca.pem /etc/etcdx/peer-ca.pem", 1);
+  book.add("command etcdx init n1=10.0.0.1:2379 --dir=other");
+  for (const file of ["peer-ca.pem", "client-ca.pem"]) {
+    book.add(`cat other/n1/${file} etcdx-cluster/n1/${file} >/etc/etcdx/${file}`, 1);
+    book.add(install);
+    book.add(`cat other/n1/${file} >/etc/etcdx/${file}`, 1);
+    book.add(`fails_with "n1/${file} has a CA that this machine no longer trusts" ${install}`);
+    book.add(`cmp other/n1/${file} /etc/etcdx/${file}; rm /etc/etcdx/${file}`, 1);
+    book.add(install);
+  }
+  await book.run();
+});
+
 test.runIf(runsAll)("a local member runs from a directory with any name", options, async () => {
   const book = await runbook();
   const dir = `--dir="it's \\$a: #dir"`;
