@@ -91,7 +91,10 @@ test("it resumes after each step without a password, and serves the cluster's us
   expect((await get(" --user=app:p")).stderr).toContain("permission denied");
   expect((await get(" --user=root:p")).stderr).toContain("authentication failed");
   expect((await get("")).stderr).toContain("user name is empty");
-  const saved = await ctl(observed.endpoint, `snapshot save ${tempDir()}/s.db --user=root:secret`);
+  const saved = await ctl(
+    observed.endpoint,
+    `snapshot save ${tempDir()}/s.db --user=root:secret --allow-stale`,
+  );
   expect(saved.status, saved.stderr).toBe(0);
 });
 
@@ -149,7 +152,9 @@ test("--observer bootstraps no cluster, exposes no data, and does not start empt
   };
   // This is loopback too, in a form that the check does not accept.
   const open = `--listen-client-urls=http://[::ffff:127.0.0.1]:${member.ports.client}`;
-  expect(await run(open)).toContain("would serve their data without a client certificate");
+  expect(await run(open, "--client-cert-auth=false")).toContain(
+    "would serve their data without a client certificate",
+  );
   const before = await observed.learners();
   rmSync(member.dataDir, { recursive: true });
   expect(await run("--rejoin")).toContain("has run before, but its data is missing");
