@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Which clients a voter with TLS accepts. etcd shows only its command line, and an option that is absent
-// there may be set by a variable. So a command line without allowed host names proves nothing: see ADR 80.
+// there may be set by a variable. So a command line can restrict the port, but never opens its keys: see ADR 80.
 
 import { isSecureUrl } from "../../base/secure-url.ts";
 import { errorCode } from "../../base/system-error.ts";

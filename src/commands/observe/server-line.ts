@@ -85,7 +85,8 @@ export function serverLine(
     "listen-client-urls" in given ||
     (config.listenClientUrls.every(isSecure) && RESTRICTIONS.some((option) => given[option]));
   const areVotersOpen = clientPolicy !== undefined && hosts === undefined;
-  const hasClientPolicy = isChosen || appliesHosts || areVotersOpen;
+  // Host names are not the whole policy: a variable can add a revocation list, and they can change.
+  const hasClientPolicy = isChosen || areVotersOpen;
   const distrustsCertificateNames = areVotersOpen && !isChosen;
   return { argv, config: { ...config, hasClientPolicy, distrustsCertificateNames } };
 }

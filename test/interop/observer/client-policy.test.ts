@@ -47,6 +47,32 @@ test("each start asks whether the voters demand client certificates", async () =
   expect(readSetup(observed.dataDir)?.clientPolicy).toEqual({});
 });
 
+test("the voters' allowed host names open no keys, since a variable can restrict them further", async () => {
+  const authority = await TestAuthority.create("ca", tempDir());
+  const own = await authority.issue("member");
+  const security = { ...own, caFile: authority.caFile };
+  const hosts = "--client-cert-allowed-hostname=127.0.0.1";
+  const args = [hosts, `--advertise-client-urls=https://127.0.0.1:${await freeSeries()}`];
+  const observed = await ObservedCluster.create([ETCD], { security, args });
+  observed.peerUrl = observed.peerUrl.replace("http:", "https:");
+  const tls = [`--cacert=${security.caFile}`, `--cert=${own.certFile}`, `--key=${own.keyFile}`];
+  const read = async (...flags: string[]) => {
+    await observed.start(
+      `--peer-cert-file=${own.certFile}`,
+      `--peer-key-file=${own.keyFile}`,
+      `--peer-trusted-ca-file=${security.caFile}`,
+      ...flags,
+    );
+    const endpoint = `--endpoints=https://${observed.endpoint}`;
+    const result = await runEtcdx(["ctl", endpoint, ...tls, "get", "marked", "--consistency=s"]);
+    await observed.stop();
+    return result;
+  };
+  expect((await read()).stderr).toContain(WITHHELD);
+  expect(readSetup(observed.dataDir)?.clientPolicy).toEqual({ allowedHosts: "127.0.0.1" });
+  expect((await read("--", hosts)).stdout).toContain("marked");
+});
+
 test("beside voters with passwords, the name in a peer's certificate reads no keys", async () => {
   const authority = await TestAuthority.create("ca", tempDir());
   const [own, root] = [await authority.issue("member"), await authority.issue("root")];
