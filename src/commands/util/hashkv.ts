@@ -42,10 +42,11 @@ async function run(call: Call): Promise<number> {
   const revision = call.values.bigint("rev");
   const options = databaseOptions(call, path, new NodeDisk());
   const file = findOwnStore(options) ?? path;
-  // After a compaction, a separate pass determines the remaining rows.
-  const passes = [{ path: file, times: 2 }];
+  // After a compaction, a separate pass determines the remaining rows. The sha256 takes another.
+  const verifies = call.program.isExact !== true;
+  const passes = [{ path: file, times: verifies && file === path ? 3 : 2 }];
   const answer = await reading(call, { passes, isOfEtcd: true, printsRows: false }, (disk) =>
-    databaseHashKv({ ...options, disk }, Number(revision)),
+    databaseHashKv({ ...options, disk }, Number(revision), verifies),
   );
   const { hash, compactRevision } = answer;
   // A negative one is printed as given, with all digits.

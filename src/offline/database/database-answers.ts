@@ -40,12 +40,20 @@ export type HashedKv = Pick<StoredHash, "hash" | "hashRevision" | "compactRevisi
 /**
  * The hash of the key-value history up to a revision, 0 for all of it: in a database, or in our own
  * store if the path leads to one.
+ * @param verifies whether a snapshot must match its sha256, which etcdutl ignores
  */
-export async function databaseHashKv(options: OpenDatabase, revision: number): Promise<HashedKv> {
+export async function databaseHashKv(
+  options: OpenDatabase,
+  revision: number,
+  verifies = true,
+): Promise<HashedKv> {
   const own = findOwnStore(options);
   const answer =
     own === undefined
-      ? await readDatabase(options, (reader) => hashKv(reader, revision))
+      ? await readDatabase(options, (reader, file) => {
+          if (verifies) checkChecksum(file, options.path);
+          return hashKv(reader, revision);
+        })
       : await readOwnStore({ ...options, path: own }, (store) =>
           hashAtRest(rowsAtRest(store), revision),
         );

@@ -44,6 +44,20 @@ test.each([util, etcdutl])(
   },
 );
 
+test("hashkv fails a snapshot that does not match its hash, except as etcdutl", async () => {
+  const changed = Buffer.from(snapshot);
+  changed[changed.length - 1] = (changed.at(-1) ?? 0) ^ 1;
+  const good = await runOwn(util, ["hashkv", fileOf(snapshot)]);
+  expect(good).toMatchObject({ code: 0, stderr: "" });
+  expect(await runOwn(util, ["hashkv", fileOf(snapshot.subarray(0, -32))])).toEqual(good);
+  expect(await runOwn(etcdutl, ["hashkv", fileOf(changed)])).toEqual(good);
+  expect(await runOwn(util, ["hashkv", fileOf(changed)])).toEqual({
+    code: 1,
+    stdout: "",
+    stderr: expect.stringContaining("does not match the sha256 at its end"),
+  });
+});
+
 test("a missing hash gives exit code 7", async () => {
   const path = fileOf(snapshot.subarray(0, -32));
   expect(await runOwn(util, ["snapshot", "status", path])).toMatchObject({
