@@ -5,6 +5,7 @@ import { encodeText } from "../../base/byte-text.ts";
 import { counted } from "../../base/counted.ts";
 import type { KeyRange } from "../../base/key-range.ts";
 import { localTime } from "../../base/local-time.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { printable } from "../../base/terminal-text.ts";
 import { type Change, parseChangeId, verbOf } from "../../recovery/changes/change.ts";
 import { findChange } from "../../recovery/changes/find-change.ts";
@@ -73,8 +74,7 @@ async function showList(
 ) {
   const { values, reporter } = call;
   const since = periodStart(values.text("since"));
-  if (since.kind === "revision" && sources.listed === undefined)
-    await sources.cluster?.history.requireReached(range.key, since.revision);
+  if (since.kind === "revision") await requireReached(sources, range, since.revision);
   const until = periodEnd(values.text("until"), since, "since") ?? { kind: "latest" };
   const listsAll = values.bool("all") || values.changed("by");
   const isWanted = filterOf(call);
@@ -105,6 +105,17 @@ async function showList(
   const begin = `the history begins after revision ${list.beginsAfter}${sources.listed ? "" : "; --from reads an archive"}`;
   if (values.changed("since")) reporter.lack(begin);
   else records.tell([`Earlier changes are unknown: ${begin}.\n`]);
+}
+
+/** An earlier timeline can have higher revisions than the cluster. */
+async function requireReached({ listed, cluster }: WriteSources, { key }: KeyRange, since: number) {
+  const archived = listed?.all.highestRevision ?? 0;
+  if (since <= archived) return;
+  if (cluster === undefined)
+    throw new OperatingError(
+      `--since ${since} is after the archive's last revision, ${archived}; omit --archive-only to read the cluster`,
+    );
+  await cluster.history.requireReached(key, since);
 }
 
 function filterOf({ values }: Call): (change: Change) => boolean {

@@ -143,6 +143,20 @@ test("a period that begins after the cluster's revision is an error", async () =
     });
 });
 
+test("an archive does not hide that a period begins after the last revision", async () => {
+  const { clientUrl, directory, etcd, archived } = await archivedMember();
+  const ctl = await contextOf(`--endpoints=${clientUrl}`, `--backups=${directory}`);
+  await archived(await etcd.put("/app/a", "old"));
+  const errors = { "": "the cluster is at revision 2", " --archive-only": "last revision, 2" };
+  for (const [flag, error] of Object.entries(errors)) {
+    expect((await ctl(`changes --since 2${flag}`)).code).toBe(0);
+    expect(await ctl(`changes --since 99${flag}`)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining(error),
+    });
+  }
+});
+
 test("a period that begins at a future time is a usage error", async () => {
   const { clientUrl } = await connected();
   const ctl = await contextOf(`--endpoints=${clientUrl}`);
