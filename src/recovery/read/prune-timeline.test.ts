@@ -13,7 +13,7 @@ import {
   objectRecordName,
 } from "../files/index.ts";
 import { readCatalog } from "./catalog.ts";
-import { filesToPrune } from "./prune-timeline.ts";
+import { filesBeforeNewest, filesToPrune } from "./prune-timeline.ts";
 
 const HOUR_MS = 3_600_000;
 const NOW_MS = 1000 * HOUR_MS;
@@ -21,14 +21,14 @@ const OLD = "a.1.1";
 /** Its ID begins with that of the old timeline. */
 const NEXT = "a.1.11";
 
-function filesOf(timeline: string, hoursAgo: readonly number[]) {
+function filesOf(timeline: string, hoursAgo: readonly number[], index = 9) {
   const writer = { memberId: 1n, fingerprint: 7 };
   const times = hoursAgo.map((hours) => NOW_MS - hours * HOUR_MS);
-  const range = { timeline, firstIndex: 1, lastIndex: 9, revision: 5 };
+  const range = { timeline, firstIndex: index - 8, lastIndex: index, revision: 5 };
   const segments = times.map(
     (unixMs) => `archive/${archiveSegmentName({ ...writer, ...range, unixMs })}`,
   );
-  const backups = times.map((ms) => backupNameWith({ ...range, term: 2, index: 9 }, ms));
+  const backups = times.map((ms) => backupNameWith({ ...range, term: 2, index }, ms));
   const records = backups
     .flatMap((backup) => [`${backup}.json`, objectRecordName({ ...writer, backup, bytes: 0 })])
     .concat(originRecordName(timeline))
@@ -36,12 +36,18 @@ function filesOf(timeline: string, hoursAgo: readonly number[]) {
   return [...segments, ...backups, ...records];
 }
 
-async function pruned(names: readonly string[], retentionHours?: number): Promise<string[]> {
+async function pruned(
+  names: readonly string[],
+  retentionHours?: number,
+  keep?: number,
+): Promise<string[]> {
   const directory = tempDir();
   for (const folder of ["archive", ".records"]) mkdirSync(join(directory, folder));
   for (const name of names) writeFileSync(join(directory, name), "");
   const catalog = await readCatalog(new NodeDisk(), directory, NOW_MS);
-  const paths = filesToPrune(catalog, OLD, retentionHours && retentionHours * HOUR_MS);
+  const paths = keep
+    ? filesBeforeNewest(catalog, OLD, keep)
+    : filesToPrune(catalog, OLD, retentionHours && retentionHours * HOUR_MS);
   return paths.map((path) => relative(directory, path));
 }
 
@@ -70,4 +76,20 @@ test.each<[string, number[], number | undefined, string]>([
 ])("a timeline is not deleted %s", async (_, hoursAgo, retention, error) => {
   const names = [...filesOf(OLD, hoursAgo), ...filesOf(NEXT, [1])];
   await expect(pruned(names, retention)).rejects.toThrow(error);
+});
+
+test("a timeline that nothing has replaced loses only what precedes the backups to keep", async () => {
+  const [oldest = [], middle = [], newest = []] = [3, 2, 1].map((hours, at) =>
+    filesOf(OLD, [hours], 9 * (at + 1)).slice(0, -1),
+  );
+  const names = [...oldest, ...middle, ...newest, ...filesOf(NEXT, [5]), ...filesOf(OLD, [])];
+  const keeping = async (keep: number) => (await pruned(names, undefined, keep)).sort();
+  expect(await keeping(1)).toEqual([...oldest, ...middle].sort());
+  expect(await keeping(2)).toEqual(oldest.toSorted());
+  expect([await keeping(3), await keeping(4)]).toEqual([[], []]);
+});
+
+test("a backup with an earlier name and later writes is kept", async () => {
+  const names = [...filesOf(OLD, [2], 18), ...filesOf(OLD, [1], 9)];
+  expect(await pruned(names, undefined, 1)).toEqual([]);
 });

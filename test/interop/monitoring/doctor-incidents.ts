@@ -12,6 +12,8 @@ import {
   KVService,
   MaintenanceService,
 } from "../../../src/api/gen/etcdserverpb.ts";
+import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { readCatalog } from "../../../src/recovery/read/catalog.ts";
 import { blocksOf } from "../../integration/docs/pages.ts";
 import { freePort } from "../../support/harness/free-port.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
@@ -408,7 +410,13 @@ const ofSpace: readonly Incident[] = [
           .sort();
       let earlier: string[] = [];
       return {
-        args: [`--backup-dir=${DIR}`, "--backup-interval=2s", "--archive", "--archive-interval=1s"],
+        args: [
+          `--backup-dir=${DIR}`,
+          "--backup-interval=2s",
+          "--archive",
+          "--archive-interval=1s",
+          "--bootstrap-despite-backups",
+        ],
         async cause(monitored) {
           await putBlocks(monitored, 16);
           keepWriting(monitored);
@@ -416,7 +424,8 @@ const ofSpace: readonly Incident[] = [
           await expect.poll(() => saved().length).toBeGreaterThan(count);
           await monitored.cluster.kill(0, "SIGTERM");
           earlier = saved();
-          Object.assign(monitored.operator.words, { DIR, BACKUP_DIR: DIR, LAST: earlier.at(-2) });
+          const ID = (await readCatalog(new NodeDisk(), DIR)).timelines[0]?.timeline;
+          Object.assign(monitored.operator.words, { DIR, BACKUP_DIR: DIR, ID });
           rmSync(monitored.cluster.member(0).dataDir, { recursive: true });
           await disk.fill(MIB);
           await monitored.restart(0);
@@ -427,7 +436,7 @@ const ofSpace: readonly Incident[] = [
             const { code, output } = await operator.run(text.trim());
             expect(code, output).toBe(0);
           }
-          expect(saved().filter((name) => earlier.includes(name))).toEqual(earlier.slice(-1));
+          expect(saved().filter((name) => earlier.includes(name))).toEqual(earlier.slice(-2));
         },
       };
     },
