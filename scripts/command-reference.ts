@@ -52,11 +52,11 @@ const HEAD = `# Command reference
 
 \`etcdx COMMAND --help\` has the same content. Under the names \`etcd\`, \`etcdctl\` and \`etcdutl\`, the
 binary has only the commands and flags of those programs. Defaults follow \`=\`, and types are in angle brackets.
-\`ctl top\` and \`ctl doctor\` are other names of \`top\` and \`doctor\`.
+\`changes\`, \`undo\`, \`top\` and \`doctor\` also work after \`ctl\`.
 `;
 
 /** Commands that have a second name, under which the reference describes them. */
-const ALIASES = ["ctl:top", "ctl:doctor"];
+const ALIASES = ["ctl:changes", "ctl:undo", "ctl:top", "ctl:doctor"];
 /** A flag that this many commands have in the same form is described once. */
 const SHARED_BY_MIN = 3;
 
