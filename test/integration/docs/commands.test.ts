@@ -114,7 +114,7 @@ function firstUndo(): string {
     ${backup?.trim()} &
     until ls /var/lib/etcdx-backup/backups/*.db; do kill -0 $!; sleep 0.2; done
     ${mistake}
-    change=$(${list} | awk '/deleted 2 keys/ { print $1 }')
+    change=$(${list} | awk '/deleted .demo.db and .demo.port/ { print $1 }')
     ${undo?.replace(/\d+-\d+$/, "$change")} --yes
     [ "$(etcdx ctl get /demo/port --print-value-only)" = 5432 ]`;
 }
