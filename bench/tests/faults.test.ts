@@ -117,7 +117,7 @@ test("a row is compared with etcd, in the page and in the README", () => {
     subject: outcome({ failedPercent: 0.4 }),
     reference: outcome({ failedPercent: 17 }),
   };
-  const name = "partition-leader";
+  const name = "stalled-wal-leader";
   const page = mergeComparisons(
     EMPTY_PAGE,
     { go: [{ name, outcomes }], kubernetes: [] },
