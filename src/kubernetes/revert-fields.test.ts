@@ -61,3 +61,22 @@ test("versions in different encodings conflict", () => {
   ) as [StoredObject, StoredObject];
   expect(revertFields(before, after, after)).toEqual({ kind: "conflict", fields: ["apiVersion"] });
 });
+
+test("a manager gets its fields back, although its write has moved its record", () => {
+  const record = (manager: string, ...fields: string[]) => ({ manager, fieldsV1: fields });
+  const objectOf = (spec: object, ...managedFields: object[]) => {
+    const object = { apiVersion: "a.b/v1", kind: "W", metadata: { uid: "u", managedFields }, spec };
+    return StoredObject.of(KEY, Buffer.from(JSON.stringify(object))) as StoredObject;
+  };
+  const result = revertFields(
+    objectOf({ x: 1 }, record("a", "x"), record("b")),
+    objectOf({}, record("b"), record("a")),
+    objectOf({}, record("b"), record("a"), record("c")),
+  );
+  const value = result.kind === "reverted" ? result.value : undefined;
+  expect(StoredObject.of(KEY, value)?.metadata.managedFields).toEqual([
+    record("b"),
+    record("a", "x"),
+    record("c"),
+  ]);
+});

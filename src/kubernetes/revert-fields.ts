@@ -77,7 +77,8 @@ function merged(
     old === undefined ||
     changed === undefined ||
     present === undefined ||
-    isReordered(old, changed)
+    // The API server sorts the managers by their times.
+    (isReordered(old, changed) && !RECORDS.test(path))
   ) {
     if (!RECORDS.test(path)) conflicts.push(path);
     return now;
