@@ -48,6 +48,12 @@ export interface Spec {
   readonly replicas?: number;
   readonly persistentVolumeClaimRetentionPolicy?: { readonly whenScaled?: string };
   readonly renewTime?: string;
+  readonly versions?: readonly { readonly name?: string }[];
+}
+
+export interface Status {
+  readonly phase?: string;
+  readonly storedVersions?: readonly string[];
 }
 
 /** A value that kube-apiserver has stored, and that can be decoded. */
@@ -81,6 +87,10 @@ export class StoredObject {
       (list) => list === undefined || (Array.isArray(list) && !list.includes(null)),
     );
     return value && isObject && hasLists ? new StoredObject(value, decoded) : undefined;
+  }
+
+  get status(): Status {
+    return this.decoded["status"] ?? {};
   }
 
   get isTerminating(): boolean {

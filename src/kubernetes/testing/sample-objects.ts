@@ -15,7 +15,7 @@ export interface Sample {
   readonly progressDeadlineSeconds?: number;
 }
 
-type Field = readonly [number, string | number | Uint8Array | undefined];
+export type Field = readonly [number, string | number | Uint8Array | undefined];
 
 export function message(...fields: readonly Field[]): Uint8Array {
   const writer = new WireWriter();
@@ -45,7 +45,9 @@ export function deployment(sample: Sample): Uint8Array {
     [14, sample.finalizer],
   );
   const template = message([2, message([2, message([1, "c"], [2, image])])]);
-  const object = message(
+  return protobufObject(
+    "apps/v1",
+    "Deployment",
     [1, metadata],
     [
       2,
@@ -58,7 +60,10 @@ export function deployment(sample: Sample): Uint8Array {
       ),
     ],
   );
-  const envelope = message([1, message([1, "apps/v1"], [2, "Deployment"])], [2, object]);
+}
+
+export function protobufObject(apiVersion: string, kind: string, ...fields: readonly Field[]) {
+  const envelope = message([1, message([1, apiVersion], [2, kind])], [2, message(...fields)]);
   return Buffer.concat([Buffer.from("k8s\0"), envelope]);
 }
 

@@ -7,7 +7,7 @@ export interface Touch {
   /** Of an object, such as `Deployment`; empty for another key. */
   readonly kind: string;
   readonly label: string;
-  /** Whether a controller has deleted it, because the change has deleted what it belongs to. */
+  /** Whether a controller has deleted or orphaned it, because the change has deleted what it belongs to. */
   readonly isCascade: boolean;
   readonly existed: boolean;
   exists: boolean;
@@ -19,6 +19,8 @@ export interface Touch {
   after: KeyValue | undefined;
   /** The revision at which a later change has written it; 0 if none has. */
   editedAt: number;
+  /** Whether that was between two writes of this change, so that its net effect includes that edit. */
+  isInterleaved: boolean;
 }
 
 /** One action of one author, with what controllers did as its consequence. */

@@ -12,7 +12,7 @@ import {
 } from "../../kubernetes/testing/sample-objects.ts";
 import { planObjects, type Surroundings } from "../undo/plan-objects.ts";
 import { isWrite } from "../undo/undo-plan.ts";
-import type { Change } from "./change.ts";
+import { Change } from "./change.ts";
 import { Grouper } from "./grouper.ts";
 import { planChange } from "./plan-change.ts";
 import { whatOf } from "./summary.ts";
@@ -23,6 +23,7 @@ const AROUND: Surroundings = {
   contents: new Map(),
   ownerless: new Set(),
   services: new Map(),
+  definitions: new Map(),
 };
 
 /** A store whose writes are grouped. */
@@ -31,13 +32,17 @@ class Store {
   readonly changes: Change[] = [];
   timeMs = 1;
   #revision = 1;
-  readonly #grouper = new Grouper({
+  readonly grouper = new Grouper({
     keepsValues: () => true,
     onChange: (change) => this.changes.push(change),
   });
 
   /** One transaction. Undefined deletes a key. */
-  write(values: Readonly<Record<string, Uint8Array | undefined>>, pauseMs = 60_000): void {
+  write(
+    values: Readonly<Record<string, Uint8Array | undefined>>,
+    pauseMs = 60_000,
+    change?: Change,
+  ): void {
     const [revision, timeMs] = [++this.#revision, this.timeMs + pauseMs];
     this.timeMs = timeMs;
     const writes = Object.entries(values).map(([name, value]) => {
@@ -55,7 +60,9 @@ class Store {
       else this.present.set(name, after);
       return { revision, name, before, after, timeMs };
     });
-    this.#grouper.add(writes.filter(({ before, after }) => before ?? after));
+    if (change === undefined)
+      this.grouper.add(writes.filter(({ before, after }) => before ?? after));
+    else for (const write of writes) this.grouper.addTo(change, write);
   }
 
   plan(change = this.changes.at(-1), around: Partial<Surroundings> = {}) {
@@ -233,5 +240,106 @@ test("the undo of a scaling says if claims may have been deleted", () => {
   }
   expect(store.plan()).toMatchObject([
     { action: "restore", lack: expect.stringContaining("empty volumes") },
+  ]);
+});
+
+const DEFINITION = "/registry/apiextensions.k8s.io/customresourcedefinitions/foos.a.io";
+const definitionWith = (versions: readonly string[], storedVersions: readonly string[]) =>
+  jsonObject("apiextensions.k8s.io/v1beta1", "CustomResourceDefinition", "foos.a.io", {
+    spec: { versions: versions.map((name) => ({ name })) },
+    status: { storedVersions },
+  });
+
+test.each([
+  { stored: ["v1"], action: "restore" },
+  { stored: ["v1", "v2"], action: "conflict" },
+])("the undo of a new version with $stored in storage is a $action", ({ stored, action }) => {
+  const store = new Store();
+  store.write({ [DEFINITION]: definitionWith(["v1"], ["v1"]) });
+  store.write({ [DEFINITION]: definitionWith(["v1", "v2"], stored) });
+  expect(store.plan()).toMatchObject([{ action }]);
+});
+
+test("a custom resource does not come back in a version that its definition has lost", () => {
+  const [store, key] = [new Store(), "/registry/a.io/foos/shop/f"];
+  store.write({ [key]: jsonObject("a.io/v1", "Foo", "f") });
+  store.write({ [key]: undefined });
+  const actions = [["v1", "v2"], ["v2"]].map((versions) => {
+    const definition = StoredObject.of(DEFINITION, definitionWith(versions, ["v2"]));
+    const definitions = new Map([[DEFINITION, definition as StoredObject]]);
+    return store.plan(undefined, { definitions })[0]?.action;
+  });
+  expect(actions).toEqual(["restore", "conflict"]);
+});
+
+test.each([
+  { phase: "Bound", action: "restore" },
+  { phase: "Released", action: "conflict" },
+])("the return of the policy Delete to a $phase volume is a $action", ({ phase, action }) => {
+  const store = new Store();
+  for (const persistentVolumeReclaimPolicy of ["Delete", "Retain"]) {
+    const more = { spec: { persistentVolumeReclaimPolicy }, status: { phase } };
+    store.write({
+      "/registry/persistentvolumes/v": jsonObject("v1", "PersistentVolume", "v", more),
+    });
+  }
+  expect(store.plan()).toMatchObject([{ action }]);
+});
+
+test("a claim does not shrink, even if it is restored whole", () => {
+  const name = "/registry/persistentvolumeclaims/shop/c";
+  const claim = (size: number) =>
+    jsonObject("v1", "PersistentVolumeClaim", "c", { spec: { size } });
+  const step = {
+    ...{ name, modRevision: 3, mistakeRevision: 3, staysDeleted: false, reason: undefined },
+    action: "restore",
+    before: { value: claim(1), lease: 0n },
+    now: StoredObject.of(name, claim(2)),
+  } as const;
+  expect(planObjects([step], AROUND, 0)).toMatchObject([{ action: "conflict" }]);
+});
+
+test("an orphan gets its owner back only together with that owner", () => {
+  const store = new Store();
+  store.write({ [keyOf("z")]: object("owner") });
+  store.write({ [keyOf("a")]: object("dependent", { owner: "owner" }) });
+  store.write({ [keyOf("z")]: undefined });
+  store.write({ [keyOf("a")]: object("dependent") });
+  const [dependent, owner] = store.plan(store.changes[2]);
+  expect([dependent?.round, owner?.round]).toEqual([2, 1]);
+  expect(StoredObject.of(keyOf("a"), dependent?.before?.value)?.owners).toEqual(["owner"]);
+  store.write({ [keyOf("z")]: object("another") });
+  expect(store.plan(store.changes[2])).toMatchObject([
+    { action: "conflict", reason: expect.stringContaining("earlier owner") },
+    { action: "conflict" },
+  ]);
+});
+
+test("an orphan stays with the controller that has adopted it", () => {
+  const store = new Store();
+  const pod = (...owners: string[]) => {
+    const ownerReferences = owners.map((uid) => ({ uid, controller: true }));
+    return jsonObject("v1", "Pod", "p", { metadata: { uid: "p", ownerReferences } });
+  };
+  store.write({ [keyOf("z")]: object("owner") });
+  store.write({ [keyOf("a")]: pod("owner") });
+  store.write({ [keyOf("z")]: undefined });
+  store.write({ [keyOf("a")]: pod() });
+  store.write({ [keyOf("a")]: pod("another") });
+  const change = store.changes.findLast(({ touches }) => touches.has(keyOf("z")));
+  expect(store.plan(change)).toMatchObject([{ action: "keep" }, { action: "restore" }]);
+});
+
+test("an edit between two writes that are reverted is not lost", () => {
+  const store = new Store();
+  const facts = { first: 3, author: "", unixMs: 0, isTimeExact: false, isOfKubernetes: false };
+  const change = new Change(facts);
+  store.grouper.keep(change);
+  store.write({ [keyOf("a")]: object("u") });
+  store.write({ [keyOf("a")]: object("u", { fields: { a: 1 } }) }, 1, change);
+  store.write({ [keyOf("a")]: object("u", { fields: { a: 1, good: 1 } }) });
+  store.write({ [keyOf("a")]: object("u", { fields: { a: 2, good: 1 } }) }, 1, change);
+  expect(store.plan(change)).toMatchObject([
+    { action: "conflict", reason: expect.stringContaining("revision 4") },
   ]);
 });

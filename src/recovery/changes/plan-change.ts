@@ -32,6 +32,8 @@ export function planChange(rules: Rules, { touches, present, expiredLeases }: Ch
       const now = present.get(name);
       const step = stepOf(name, touch, now);
       if (step === undefined || !isWrite(step)) return step ?? [];
+      if (touch.isInterleaved)
+        return conflict(step, `revision ${touch.editedAt} wrote it between the writes to revert`);
       const lease = (step.before ?? now)?.lease ?? 0n;
       if (!rules.includesLocks && !(step.before && now) && isLockKey(bytesOf(name), lease))
         return { ...step, action: "skip", reason: LOCK } as const;
@@ -91,7 +93,8 @@ function stepOf(name: string, touch: Touch, kv: KeyValue | undefined): Step | un
   }
   if (old && now && isSame(old)) {
     const merge = changed && isSame(changed) ? mergeOf(name, old, changed, now) : undefined;
-    if (merge?.value === undefined) return merge && conflict(step, merge.reason);
+    if (merge?.value === undefined)
+      return merge && (isDerived ? keep(merge.reason) : conflict(step, merge.reason));
     return { ...step, before: { value: merge.value, lease: before.lease }, reason: merge.reason };
   }
   if (equalBytes(before.value, kv.value) && before.lease === kv.lease) return undefined;

@@ -5,7 +5,8 @@
 
 import { bytesOf } from "../../base/binary-string.ts";
 import { shellWord } from "../../base/shell-word.ts";
-import { escapeForTerminal } from "../../base/terminal-text.ts";
+import { escapeForTerminal, printable } from "../../base/terminal-text.ts";
+import { hasVersion, irreversibility } from "../../kubernetes/irreversibility.ts";
 import {
   contentPrefix,
   definitionKey,
@@ -35,6 +36,8 @@ export interface Surroundings {
   /** The keys under `ownedPrefixes` that no controller owns. */
   readonly ownerless: ReadonlySet<string>;
   readonly services: ReadonlyMap<string, StoredObject>;
+  /** Those of the custom resources that come back. */
+  readonly definitions: ReadonlyMap<string, StoredObject>;
 }
 
 export function namespaceKey(root: string, namespace: string): string {
@@ -70,6 +73,7 @@ export function planObjects(steps: readonly Step[], around: Surroundings, nowMs:
     ...around,
     nowMs,
     steps: new Map(steps.map((step) => [step.name, step])),
+    objects,
     byUid: new Map([...objects.values()].map((object) => [object.metadata.uid, object])),
     taken: takenAddresses(steps, around.services),
   };
@@ -88,7 +92,8 @@ export function planObjects(steps: readonly Step[], around: Surroundings, nowMs:
 interface Plan extends Surroundings {
   readonly nowMs: number;
   readonly steps: ReadonlyMap<string, Step>;
-  /** The objects that come back. */
+  /** The objects that come back, by their keys and by their UIDs. */
+  readonly objects: ReadonlyMap<string, StoredObject>;
   readonly byUid: ReadonlyMap<string, StoredObject>;
   /** The key of the Service that keeps each address and node port. */
   readonly taken: Map<string, string>;
@@ -119,6 +124,8 @@ function restoration(step: Step, object: StoredObject, plan: Plan): Step {
       step,
       `another object has its name; run ${deleteCommand(name, now)}, and repeat the undo`,
     );
+  const harm = (now && irreversibility(object, now)) ?? lostVersion(name, object, plan);
+  if (harm !== undefined) return conflict(step, harm);
   const addresses = object.is("Service") ? addressesOf(object) : [];
   const used = addresses.find((address) => (plan.taken.get(address) ?? name) !== name);
   if (used !== undefined)
@@ -179,6 +186,17 @@ function lostDefinition({ name }: Step, { absent, steps }: Plan): string | undef
   return isCluster && absent.has(definition) && !isWrite(steps.get(definition))
     ? `Kubernetes does not serve ${shown(name)} until you bring back ${shown(definition)}`
     : undefined;
+}
+
+function lostVersion(name: string, { apiVersion }: StoredObject, plan: Plan): string | undefined {
+  const key = definitionKey(name) ?? "";
+  const [present, earlier] = [plan.definitions.get(key), plan.objects.get(key)];
+  const stays = earlier === undefined || (present && irreversibility(earlier, present));
+  const definition = stays ? present : earlier;
+  const version = apiVersion.slice(apiVersion.indexOf("/") + 1);
+  return definition === undefined || hasVersion(definition, version)
+    ? undefined
+    : `its definition no longer has the version ${printable(version)}; add that again, and repeat the undo`;
 }
 
 function needsTermination(object: StoredObject): boolean {
@@ -265,21 +283,33 @@ function takenAddresses(
   );
 }
 
-/** The garbage collector would delete an object again whose owner does not come back. */
+/** The garbage collector would delete an object whose owners do not exist. */
 function withoutOrphans(
   steps: readonly Step[],
   objects: ReadonlyMap<string, StoredObject>,
 ): Step[] {
-  const blocked = new Set<string>();
+  const [blocked, written] = [new Set<string>(), new Set<string>()];
   const results = new Map<Step, Step>();
   for (const step of steps.toSorted((a, b) => (a.round ?? 0) - (b.round ?? 0))) {
     const object = objects.get(step.name);
-    if (object === undefined || step.now?.metadata.uid === object.metadata.uid) continue;
-    const isOrphan =
-      isWrite(step) && object.owners.length > 0 && object.owners.every((uid) => blocked.has(uid));
+    if (object === undefined) continue;
+    const now = step.now?.metadata.uid === object.metadata.uid ? step.now : undefined;
+    // An object that exists gets back only an owner that is known to exist.
+    const isLost = (uid: string): boolean =>
+      now === undefined ? blocked.has(uid) : !written.has(uid) && !now.owners.includes(uid);
+    const isOrphan = isWrite(step) && object.owners.length > 0 && object.owners.every(isLost);
     if (isOrphan)
-      results.set(step, { ...step, action: "skip", reason: "its owner does not come back" });
-    if (isOrphan || !isWrite(step)) blocked.add(object.metadata.uid);
+      results.set(
+        step,
+        now === undefined
+          ? { ...step, action: "skip", reason: "its owner does not come back" }
+          : conflict(
+              step,
+              "it would be deleted if its earlier owner is gone; correct it with kubectl edit",
+            ),
+      );
+    if (isWrite(step) && !isOrphan) written.add(object.metadata.uid);
+    else if (now === undefined) blocked.add(object.metadata.uid);
   }
   return steps.map((step) => results.get(step) ?? step);
 }

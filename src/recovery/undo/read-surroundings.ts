@@ -27,7 +27,7 @@ export async function readSurroundings(
   steps: readonly Step[],
 ): Promise<Surroundings> {
   const [probed, listed, serviceLists] = [new Set<string>(), new Set<string>(), new Set<string>()];
-  const owned: string[] = [];
+  const [owned, defined] = [[] as string[], new Set<string>()];
   for (const { name, action, before, now } of steps.filter(isWrite)) {
     const object = action === "restore" ? StoredObject.of(name, before?.value) : now;
     const { root = "", namespace = "" } = locate(name) ?? {};
@@ -40,7 +40,10 @@ export async function readSurroundings(
     if (namespace !== "")
       probed.add(namespaceKey(root, namespace)).add(namespaceKey(root, "default"));
     const definition = definitionKey(name);
-    if (definition !== undefined) probed.add(definition).add(namespaceKey(root, "default"));
+    if (definition !== undefined) {
+      defined.add(definition);
+      probed.add(namespaceKey(root, "default"));
+    }
     if (object.is("Service")) serviceLists.add(`${root}services/specs/`);
     const volume = volumeKey(root, object);
     if (volume !== undefined) probed.add(volume);
@@ -50,9 +53,16 @@ export async function readSurroundings(
     contents: new Map<string, string[]>(),
     ownerless: await ownerlessUnder(cluster, owned),
     services: new Map<string, StoredObject>(),
+    definitions: new Map<string, StoredObject>(),
   };
+  for (const name of defined) {
+    const pairs = (await unlessDenied(get(cluster, name, false)))?.kvs;
+    const definition = StoredObject.of(name, pairs?.[0] && copyBytes(pairs[0].value));
+    if (pairs?.length === 0) found.absent.add(name);
+    if (definition !== undefined) found.definitions.set(name, definition);
+  }
   for (const name of probed)
-    if ((await unlessDenied(count(cluster, name))) === 0) found.absent.add(name);
+    if ((await unlessDenied(get(cluster, name, true)))?.count === 0) found.absent.add(name);
   for (const prefix of listed) {
     const pairs = await unlessDenied(list(cluster, prefix, true));
     if (pairs !== undefined)
@@ -78,11 +88,9 @@ async function ownerlessUnder(cluster: Cluster, prefixes: readonly string[]): Pr
   return names;
 }
 
-async function count(cluster: Cluster, name: string): Promise<number> {
+function get(cluster: Cluster, name: string, countOnly: boolean) {
   const options = { ...callOptions(cluster), repeatable: true, isOptional: true };
-  return (
-    await cluster.client.call(KVService.range, { key: bytesOf(name), countOnly: true }, options)
-  ).count;
+  return cluster.client.call(KVService.range, { key: bytesOf(name), countOnly }, options);
 }
 
 async function list({ client, patienceMs }: Cluster, prefix: string, namesOnly: boolean) {

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A version that was valid once can do harm now, because of what has happened outside the object.
+
+import { printable } from "../base/terminal-text.ts";
+import { partAt } from "./part.ts";
+import type { StoredObject } from "./stored-object.ts";
+
+/** Why `now` must not be overwritten with `next`; undefined if no reason is known. */
+export function irreversibility(next: StoredObject, now: StoredObject): string | undefined {
+  if (now.is("CustomResourceDefinition")) {
+    const { storedVersions: recorded = [] } = next.status;
+    const lost = now.status.storedVersions?.find(
+      (version) => !hasVersion(next, version) || !recorded.includes(version),
+    );
+    return (
+      lost &&
+      `resources may be stored in its version ${printable(lost)}, and could not be read without it; correct it with kubectl edit`
+    );
+  }
+  if (now.metadata.uid !== next.metadata.uid) return undefined;
+  const [spec, nextSpec] = [now, next].map(({ root }) => partAt(root, "spec")?.text);
+  if (now.is("PersistentVolumeClaim") && spec !== nextSpec)
+    return "the spec of a claim cannot be reverted, and a volume cannot shrink";
+  const isRetained = (volume: StoredObject): boolean =>
+    volume.spec.persistentVolumeReclaimPolicy === "Retain";
+  const isReleased = now.is("PersistentVolume") && now.status.phase === "Released";
+  return isReleased && isRetained(now) && !isRetained(next)
+    ? "its claim is gone, so its earlier reclaim policy would destroy its data"
+    : undefined;
+}
+
+/** One resource in a version that its definition lacks makes every list of its type fail. */
+export function hasVersion(definition: StoredObject, version: string): boolean {
+  return definition.spec.versions?.some(({ name }) => name === version) ?? true;
+}
