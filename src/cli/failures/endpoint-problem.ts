@@ -71,7 +71,7 @@ async function portAdvice(
     return `${name} serves HTTP but not etcd's API, as a metrics port does: use a client URL, usually on port 2379`;
   if (security === "required" || (security === "optional" && options.tls !== undefined)) {
     // etcdx closes the connection after a certificate that it rejects, but says that it needs one.
-    const { certificate, key: _, ...tls } = options.tls ?? {};
+    const { certificate, key: _, paths: __, ...tls } = options.tls ?? {};
     const without = certificate && (await firstError({ endpoints: [endpoint], tls }, waitMs));
     return without && NO_CERTIFICATE.test(without.details) ? REJECTED : undefined;
   }
