@@ -29,11 +29,13 @@ interface Line {
   readonly revision: number;
 }
 
-async function search(files: readonly string[], prefix: string) {
+async function search(files: readonly string[], prefix: string, isComplete = true) {
   const words = ["audit", "search", ...files, `--prefix=${prefix}`, "--result=ok", "-w", "json"];
   const { code, stdout, stderr } = await runOwn(utilProgram, words);
-  expect(code, stderr).toBe(0);
-  const lines = (stdout.match(/.+/g) ?? []).map((line): Line => JSON.parse(line));
+  expect(code, stderr).toBe(isComplete ? 0 : 7);
+  const records = stdout.match(/.+/g) ?? [];
+  if (!isComplete) expect(records.pop()).toContain('"incomplete"');
+  const lines = records.map((line): Line => JSON.parse(line));
   return { lines, writes: lines.map(({ key, revision }) => `${key} ${revision}`), stderr };
 }
 
@@ -94,7 +96,7 @@ thorough(
     await cluster.run(crashed);
     for (const at of ALL) await recordedPut(cluster, etcd(at), auditLog(at), "last");
 
-    const { lines, writes, stderr } = await search(ALL.map(auditLog), "/w/");
+    const { lines, writes, stderr } = await search(ALL.map(auditLog), "/w/", false);
     const recorded = new Set(writes);
     const lost = (all: readonly string[] = []) => all.filter((write) => !recorded.has(write));
     expect(

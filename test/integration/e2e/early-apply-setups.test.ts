@@ -152,13 +152,14 @@ test("a stalled member gives an old snapshot only as the last survivor, and arch
     argsOf: (at) => (at === 0 ? flags : []),
   });
   const archived = () => listArchive(new NodeDisk(), join(directory, "archive")).at(-1)?.revision;
-  const saved = async (endpoints = server.url): Promise<string> => {
+  const saved = async (endpoints = server.url, ...flags: string[]): Promise<string> => {
     const file = join(tempDir(), "db");
     const { code, stderr } = await runOwn(ctlProgram, [
       "snapshot",
       "save",
       file,
       `--endpoints=${endpoints}`,
+      ...flags,
     ]);
     return code !== 0 ? stderr : (await restored(file)).values("k");
   };
@@ -170,7 +171,8 @@ test("a stalled member gives an old snapshot only as the last survivor, and arch
   expect(await saved()).toContain("this member's WAL is stalled");
   expect(await saved(cluster.endpoints.join())).toBe("k=20");
   for (const at of [1, 2]) await cluster.kill(at);
-  expect(await saved()).toBe("k=before");
+  expect(await saved()).toContain("add --allow-stale");
+  expect(await saved(server.url, "--allow-stale")).toBe("k=before");
   await server.logged("the snapshot has the store's last commit, because the WAL is stalled");
   expect(archived()).toBe(2);
   await recover();
