@@ -15,7 +15,11 @@ test("a member starts, serves and stops while its backup directory hangs, and re
   writeFileSync(join(directory, backupName(0)), "");
   hangingFile(recordPath(directory, backupName(0)));
   const flags = [`--backup-dir=${directory}`, "--backup-interval=1s", "--archive"];
-  const { etcd, clientUrl, values, stop } = await connected(...flags);
+  // A member without data would wait, because the directory has a backup.
+  const earlier = await connected();
+  await earlier.stop();
+  const dataDir = `--data-dir=${earlier.dataDir}`;
+  const { etcd, clientUrl, values, stop } = await connected(dataDir, ...flags);
   const metrics = () => metricsText(clientUrl);
   await expect
     .poll(metrics, { ...PATIENCE, interval: 500 })
