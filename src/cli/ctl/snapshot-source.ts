@@ -57,7 +57,7 @@ export async function pickSnapshotSource(options: ClientOptions): Promise<Client
   if (chosen !== undefined) return { ...options, endpoints: [chosen.endpoint] };
   const reasons = problems.length === 0 ? "no member knows a leader" : problems.join("; ");
   const hint = leaderless[0]
-    ? `; to save what a member without a leader has, use only --endpoints=${leaderless[0]}`
+    ? `; to save what a member without a leader has, use only --endpoints=${leaderless[0]}, with --allow-stale`
     : "";
   throw new CommandFailure(
     ExitCode.interrupted,

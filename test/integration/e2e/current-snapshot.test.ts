@@ -23,6 +23,10 @@ test("a snapshot of a member that is cut off needs --allow-stale, and a later on
 
   expect((await save()).stderr).toContain("or add --allow-stale");
   expect(existsSync(file)).toBe(false);
+  const survivors = `--endpoints=${cluster.endpoints[2]},${cluster.endpoints[2]}`;
+  expect((await runEtcdx(["ctl", survivors, "snapshot", "save", file])).stderr).toContain(
+    `use only --endpoints=${cluster.endpoints[2]}, with --allow-stale`,
+  );
   expect((await save("--allow-stale")).status).toBe(0);
   expect(readFileSync(file).includes("is paid")).toBe(false);
 
