@@ -96,6 +96,9 @@ function missingWrites(catalog: ChosenTimeline): string[] {
     );
   const unread = ignored.filter((path) => {
     const segment = segmentAt(path.replace(/(\.seg)\b[^/]*$/, "$1"));
+    // Without a record, the backup's timeline is unknown, so any later segment may continue it.
+    const mayContinue = catalog.timeline === undefined && segment !== undefined;
+    if (mayContinue) return segment.revision > last.window.revision;
     return segment === undefined || isLater(segment);
   });
   if (unread.length > 0)

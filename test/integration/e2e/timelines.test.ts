@@ -182,6 +182,8 @@ test("a restore says what it has replayed, and accepts the times that are printe
   expect((await restore(...from, "--to=latest", "--force")).stderr).toMatch(
     /^Overridden by --force: .* may have later writes.*\nApplied 0 /s,
   );
+  renameSync(join(directory, ".records"), join(tempDir(), "records"));
+  expect((await restore(...from, "--to=latest")).stderr).toContain("may have later writes");
 });
 
 test("a time that a member's clock showed twice is rejected", async () => {
