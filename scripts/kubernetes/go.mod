@@ -2,7 +2,7 @@
 // is built or a part of etcdx.
 module etcdx.invalid/kubernetes
 
-go 1.26.0
+go 1.27.0
 
 require (
 	k8s.io/api v0.37.4

@@ -2,7 +2,7 @@
 // scripts/interop-build.ts. It is run by tests and is no part of etcdx.
 module etcdx.invalid/interop-3.5
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	go.etcd.io/etcd/etcdutl/v3

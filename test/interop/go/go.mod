@@ -3,7 +3,7 @@
 // part of etcdx.
 module etcdx.invalid/interop
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	go.etcd.io/etcd/etcdctl/v3
