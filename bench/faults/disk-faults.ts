@@ -45,7 +45,7 @@ async function stall(disk: SmallDisk, ms: number, stallMs: number, undo: AsyncDi
   const sampling = setInterval(() => samples.push(isAnyThreadFrozen()), SAMPLE_MS);
   undo.defer(() => thaw(disk));
   // In steps, so that an interrupted trial does not freeze the disk again.
-  for (const endMs = performance.now() + ms; performance.now() < endMs && !undo.disposed; ) {
+  for (const endMs = performance.now() + ms; performance.now() < endMs && !undo.disposed;) {
     await disk.beSlow(1, stallMs);
   }
   clearInterval(sampling);
@@ -105,7 +105,7 @@ const fullDisk: Fault = {
       },
       async apply(cluster, ms) {
         await disk.fill();
-        for (const endMs = performance.now() + ms; performance.now() < endMs; ) {
+        for (const endMs = performance.now() + ms; performance.now() < endMs;) {
           takeFreeBlocks(disk);
           await delay(SAMPLE_MS);
         }

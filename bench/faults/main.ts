@@ -71,7 +71,7 @@ export function schedule(cases: readonly FaultCase[], options: Options): RowTria
   const trials = (rows: readonly FaultCase[]) => rows.flatMap((row) => trialsOf(row, options));
   const size = options.parallel ?? Math.ceil(availableParallelism() / CPUS_PER_CLUSTER);
   const groups: RowTrial[][] = [];
-  for (const rest = trials(shared); rest.length > 0; ) groups.push(rest.splice(0, size));
+  for (const rest = trials(shared); rest.length > 0;) groups.push(rest.splice(0, size));
   return [...groups, ...trials(alone).map((trial) => [trial])];
 }
 

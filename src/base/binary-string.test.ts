@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { binaryString, bytesOf, compareSlices } from "./binary-string.ts";
 
 const bytes = fc.uint8Array({ maxLength: 20 });
 
-test("bytes survive the way through a string, whatever kind of array holds them", () => {
-  fc.assert(
+test("bytes survive the way through a string, whatever kind of array holds them", async () => {
+  await fc.assert(
     fc.property(bytes, (value) => {
       expect(Uint8Array.from(bytesOf(binaryString(value)))).toEqual(value);
       expect(binaryString(Buffer.from(value))).toBe(binaryString(value));
@@ -19,8 +19,8 @@ test("a piece is cut out of the middle", () => {
   expect(binaryString(Uint8Array.of(1, 0xff, 0x41, 9), 1, 3)).toBe("\u00ffA");
 });
 
-test("strings and pieces are ordered as the bytes are", () => {
-  fc.assert(
+test("strings and pieces are ordered as the bytes are", async () => {
+  await fc.assert(
     fc.property(bytes, bytes, (a, b) => {
       const order = Buffer.compare(a, b);
       const [textA, textB] = [binaryString(a), binaryString(b)];

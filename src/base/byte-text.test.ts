@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeBytes, encodeText, escapeInvalidBytes, sequenceLength } from "./byte-text.ts";
 
-test("any bytes survive the way through text", () => {
-  fc.assert(
+test("any bytes survive the way through text", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       expect(Buffer.from(encodeText(decodeBytes(bytes)))).toEqual(Buffer.from(bytes));
     }),
   );
 });
 
-test("well-formed text is what a UTF-8 decoder makes of its bytes", () => {
-  fc.assert(
+test("well-formed text is what a UTF-8 decoder makes of its bytes", async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: "grapheme" }), (text) => {
       expect(decodeBytes(Buffer.from(text))).toBe(text.toWellFormed());
     }),

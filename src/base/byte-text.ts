@@ -26,7 +26,7 @@ export function decodeBytes(bytes: Uint8Array): ByteText {
 function decodeLoose(bytes: Uint8Array): ByteText {
   const units = Buffer.allocUnsafe(2 * bytes.length);
   let end = 0;
-  for (let position = 0; position < bytes.length; ) {
+  for (let position = 0; position < bytes.length;) {
     const size = sequenceLength(bytes, position);
     const first = bytes[position++] ?? 0;
     let point = size === 0 ? ESCAPE + first : first & (0xff >> size);
@@ -76,7 +76,7 @@ function encodeLoose(
   const replaced = Buffer.from(text, "utf8");
   const out = Buffer.allocUnsafe(replaced.length + text.length);
   let end = 0;
-  for (let unit = 0, position = 0; position < replaced.length; ) {
+  for (let unit = 0, position = 0; position < replaced.length;) {
     const size = sequenceLength(replaced, position);
     const byte = text.charCodeAt(unit) - ESCAPE;
     if (byte >= 0x80 && byte <= 0xff) end = writeInvalid(byte, out, end);

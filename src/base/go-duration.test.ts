@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { formatGoDuration, parseGoDuration } from "./go-duration.ts";
 
@@ -30,8 +30,8 @@ test.each([
   expect(parseGoDuration(text)).toEqual({ ok: false, error });
 });
 
-test("what is printed reads back as the same time", () => {
-  fc.assert(
+test("what is printed reads back as the same time", async () => {
+  await fc.assert(
     fc.property(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), (value) => {
       expect(parseGoDuration(formatGoDuration(value))).toEqual({ ok: true, value });
     }),

@@ -4,8 +4,7 @@ import { goQuote } from "./go-quote.ts";
 
 /** A value, or the text of Go's error for the input. */
 export type Parsed<T> =
-  | { readonly ok: true; readonly value: T }
-  | { readonly ok: false; readonly error: string };
+  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: string };
 
 export interface IntegerFormat {
   readonly signed: boolean;

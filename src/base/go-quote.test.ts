@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeBytes, encodeText } from "./byte-text.ts";
 import { goQuote, goQuoteBytes, goUnquote } from "./go-quote.ts";
@@ -23,8 +23,8 @@ test("bytes that are no UTF-8 are written one by one", () => {
   expect(goQuoteBytes(Uint8Array.of(0xff, 0x61, 0xe2, 0x98))).toBe('"\\xffa\\xe2\\x98"');
 });
 
-test("whatever was quoted can be unquoted", () => {
-  fc.assert(
+test("whatever was quoted can be unquoted", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       const back = goUnquote(goQuoteBytes(bytes));
       expect(back === undefined ? undefined : Buffer.from(encodeText(back))).toEqual(
@@ -62,8 +62,8 @@ test.each([
   expect(goUnquote(literal)).toBeUndefined();
 });
 
-test("decoding and quoting agree on what is a character", () => {
-  fc.assert(
+test("decoding and quoting agree on what is a character", async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: "binary" }), (text) => {
       fc.pre(text.isWellFormed());
       expect(goQuote(decodeBytes(Buffer.from(text)))).toBe(goQuote(text));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Interval, IntervalTree } from "./interval-tree.ts";
 
@@ -69,14 +69,14 @@ describe("IntervalTree", () => {
     expect(tree.size).toBe(20_000);
   });
 
-  it("agrees with a plain list under any sequence of changes", () => {
+  it("agrees with a plain list under any sequence of changes", async () => {
     const word = fc.string({ unit: fc.constantFrom("a", "b", "c"), maxLength: 3 });
     const change = fc.record({
       remove: fc.boolean(),
       start: word,
       end: fc.option(word, { nil: undefined }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 120 }), fc.array(word), (changes, points) => {
         const tree = new IntervalTree<string>();
         const twin = new Map<string, { start: string; end: string | undefined }>();

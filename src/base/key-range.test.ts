@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { fromKeyRange, prefixEnd, prefixRange } from "./key-range.ts";
 
@@ -21,14 +21,14 @@ test("making the end of a range leaves its key alone", () => {
   expect(Buffer.from(range.rangeEnd ?? ZERO).toString()).toBe("kez");
 });
 
-test("a key has the prefix exactly when it lies in the range", () => {
+test("a key has the prefix exactly when it lies in the range", async () => {
   const small = fc.uint8Array({ minLength: 1, maxLength: 3, max: 255 });
   const edge = fc.array(fc.constantFrom(0, 1, 254, 255), { minLength: 1, maxLength: 3 });
   const bytes = fc.oneof(
     small,
     edge.map((list) => Uint8Array.from(list)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, bytes, (prefix, key) => {
       const end = prefixEnd(prefix);
       const open = end.length === 1 && end[0] === 0;

@@ -15,7 +15,7 @@ export function readLimitedFile(source: string | number): Buffer {
   const file = typeof source === "number" ? source : openSync(source, "r");
   try {
     const chunks: Buffer[] = [];
-    for (let size = 0; size <= BYTES_MAX; ) {
+    for (let size = 0; size <= BYTES_MAX;) {
       const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
       const count = readSync(file, chunk);
       if (count === 0) return Buffer.concat(chunks);

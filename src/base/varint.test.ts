@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   readVarint,
@@ -30,8 +30,8 @@ const counter = fc.oneof(
   fc.maxSafeNat(),
 );
 
-test("a counter takes as many bytes as announced and reads back", () => {
-  fc.assert(
+test("a counter takes as many bytes as announced and reads back", async () => {
+  await fc.assert(
     fc.property(counter, (value) => {
       const bytes = written((into) => writeVarint(into, 0, value));
       expect(bytes).toEqual(reference((writer) => writer.number64(value)));
@@ -43,8 +43,8 @@ test("a counter takes as many bytes as announced and reads back", () => {
   );
 });
 
-test("32 bits are written alike whether they come signed or not", () => {
-  fc.assert(
+test("32 bits are written alike whether they come signed or not", async () => {
+  await fc.assert(
     fc.property(fc.integer(), (bits) => {
       const bytes = written((into) => writeVarint32(into, 0, bits));
       expect(bytes).toEqual(reference((writer) => writer.uint32(bits)));
@@ -53,8 +53,8 @@ test("32 bits are written alike whether they come signed or not", () => {
   );
 });
 
-test("a negative 64-bit integer takes ten bytes", () => {
-  fc.assert(
+test("a negative 64-bit integer takes ten bytes", async () => {
+  await fc.assert(
     fc.property(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), (value) => {
       const bytes = written((into) => writeVarint64(into, 0, value));
       expect(bytes).toEqual(reference((writer) => writer.bigint64(value)));
@@ -63,9 +63,9 @@ test("a negative 64-bit integer takes ten bytes", () => {
   );
 });
 
-test("a signed 64-bit integer is read as it was written", () => {
+test("a signed 64-bit integer is read as it was written", async () => {
   const single = fc.nat(63).map((bit) => BigInt.asIntN(64, 1n << BigInt(bit)));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(single, fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n)), (value) => {
       const bytes = written((into) => writeVarint64(into, 0, value));
       const position = { at: 0 };

@@ -23,7 +23,7 @@ export class ZeroBlocks {
     const beganMs = this.#nowMs();
     const writesMax = Math.max((beganMs - this.#endedMs) / WRITE_GAP_MS, 1);
     const blockBytes = SMALL_BLOCK_BYTES * Math.ceil(length / writesMax / SMALL_BLOCK_BYTES || 1);
-    for (let at = position, end = position + length; at < end; ) {
+    for (let at = position, end = position + length; at < end;) {
       const isLate = this.#nowMs() - beganMs >= RANGE_MS_MAX;
       const bytes = isLate ? end - at : Math.min(blockBytes, end - at);
       yield { at, bytes };

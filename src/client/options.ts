@@ -6,8 +6,7 @@ import type { Transport } from "./transport.ts";
 
 /** The client's identity: a user with a password, or an existing token. */
 export type ClientLogin =
-  | { readonly username: string; readonly password: string }
-  | { readonly token: string };
+  { readonly username: string; readonly password: string } | { readonly token: string };
 
 /** A failed attempt of a call, before a retry or the final error. */
 export interface AttemptFailure {

@@ -17,8 +17,7 @@ export interface GoUrl {
 }
 
 export type GoUrlResult =
-  | { readonly ok: true; readonly url: GoUrl }
-  | { readonly ok: false; readonly error: string };
+  { readonly ok: true; readonly url: GoUrl } | { readonly ok: false; readonly error: string };
 
 /** Only thrown within this file, and converted to a result. */
 class UrlRefusal extends Error {}

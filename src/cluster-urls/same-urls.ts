@@ -10,8 +10,7 @@ export type HostAddress = (host: string) => Promise<string>;
 
 /** The reason is in etcd's words. */
 export type UrlsEqual =
-  | { readonly equal: true }
-  | { readonly equal: false; readonly reason: string };
+  { readonly equal: true } | { readonly equal: false; readonly reason: string };
 
 /**
  * Whether two lists name the same places, by etcd's rules: an address may be written in several

@@ -132,7 +132,7 @@ function loadFacts({ clients, cost: total, problems }: ClusterLoad): Facts["load
 /** A member list needs no permission for any key. Undefined if the caller may not read it either. */
 async function timeReads(client: Client): Promise<MemberFacts["reads"]> {
   const reads = { ms: [] as number[], failures: 0 };
-  for (const endMs = performance.now() + READ_MS; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + READ_MS; performance.now() < endMs;) {
     const startMs = performance.now();
     try {
       const deadlineMs = Date.now() + READ_MS;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Frame, frame } from "../server/h2/testing/raw-client.ts";
 import { FrameSplitter } from "./frame-splitter.ts";
@@ -34,8 +34,8 @@ const frames = fc.array(
 );
 
 describe("splitting", () => {
-  test("gives the same frames whatever the chunks", () => {
-    fc.assert(
+  test("gives the same frames whatever the chunks", async () => {
+    await fc.assert(
       fc.property(frames, fc.array(fc.nat({ max: 60 }), { maxLength: 40 }), (sent, sizes) => {
         const bytes = Buffer.concat(
           sent.map((each) => frame(each.type, each.flags, each.id, each.payload)),

@@ -5,8 +5,7 @@
 // oauth/clients, and for custom resources (example.com/widgets), whose group always has a dot. A name never has a slash.
 
 export type ObjectScope =
-  | { readonly kind: "namespaced"; readonly namespace: string }
-  | { readonly kind: "cluster-wide" };
+  { readonly kind: "namespaced"; readonly namespace: string } | { readonly kind: "cluster-wide" };
 
 export interface ObjectPlace {
   /** With both slashes. */

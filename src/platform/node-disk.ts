@@ -130,7 +130,7 @@ class NodeFile implements DiskFile {
   }
 
   async writeAsync(bytes: Uint8Array, position: number): Promise<void> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const descriptor = this.#open("write");
       await this.#aside("write", (done) => {
         fs.write(descriptor, bytes, at, bytes.length - at, position + at, (error, count) => {
@@ -189,7 +189,7 @@ class NodeFile implements DiskFile {
   }
 
   async #writeZeros(position: number, end: number): Promise<void> {
-    for (let at = position; at < end; ) {
+    for (let at = position; at < end;) {
       // After a close between two writes, the descriptor may be another file's.
       const descriptor = this.#open("fill");
       const size = Math.min(ZEROS_BYTES, end - at);

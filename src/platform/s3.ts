@@ -193,7 +193,7 @@ export async function readRange(url: string, start: number, length: number) {
 }
 
 export async function* readObject(url: string): AsyncGenerator<Uint8Array> {
-  for (let at = 0, end = 1; at < end; ) {
+  for (let at = 0, end = 1; at < end;) {
     const { bytes, totalBytes } = await readRange(url, at, PART_BYTES);
     if (bytes.length === 0) return;
     yield bytes;
@@ -245,7 +245,7 @@ function withDigest(Body: Buffer) {
 }
 
 async function bodyOf(file: FileHandle, Body: Buffer, position: number) {
-  for (let at = 0; at < Body.length; ) {
+  for (let at = 0; at < Body.length;) {
     const { bytesRead } = await file.read(Body, at, Body.length - at, position + at);
     if (bytesRead === 0) throw new Error("the file was truncated during its upload");
     at += bytesRead;

@@ -175,8 +175,7 @@ export class WorkerProcess<Calls> {
 }
 
 type ProcessMessage =
-  | { readonly kind: "started" }
-  | { readonly kind: "crashed"; readonly text: string };
+  { readonly kind: "started" } | { readonly kind: "crashed"; readonly text: string };
 
 /** Prepares a process of `spawnModule`, which only its parent ends. */
 export function detachFromParent(): void {

@@ -58,7 +58,7 @@ function fill(descriptor: number, position: number, length: number): void {
   }
 }
 
-for (let before = Atomics.load(words, Word.done); ; ) {
+for (let before = Atomics.load(words, Word.done); ;) {
   waitWhile(words, Word.asked, before);
   const job = after(before);
   const hasNewArea = Atomics.exchange(words, Word.hasNewArea, 0) === 1;

@@ -49,7 +49,7 @@ export async function prepareVolume(options: PrepareOptions): Promise<void> {
   if (options.ordinal !== 0) return;
   if (hasData(disk, dataDir)) return log("the volume has data: nothing is created or restored");
   const stagingOf = (token: string): string => `${dataDir}.new-${token}`;
-  for (let logged = ""; ; ) {
+  for (let logged = ""; ;) {
     const settings = await release.settings();
     const local = localView(disk, options, basename(stagingOf("")));
     const volumes = await release.volumes();

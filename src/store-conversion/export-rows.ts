@@ -49,7 +49,7 @@ export function* exportSteps(
       putEdited(view, writer, table, edited);
       continue;
     }
-    for (let from: Uint8Array | undefined = EMPTY_BYTES; from !== undefined; ) {
+    for (let from: Uint8Array | undefined = EMPTY_BYTES; from !== undefined;) {
       from = putSome(view, writer, table, from);
       yield;
     }

@@ -4,15 +4,7 @@ import type { Key } from "./terminal/keys.ts";
 import { fitLeft, widthOf } from "./text.ts";
 
 export type Colour =
-  | "black"
-  | "red"
-  | "green"
-  | "yellow"
-  | "blue"
-  | "magenta"
-  | "cyan"
-  | "white"
-  | "gray";
+  "black" | "red" | "green" | "yellow" | "blue" | "magenta" | "cyan" | "white" | "gray";
 
 /** The style of a part of a row. Colour is never the only indication. */
 export interface Style {

@@ -80,7 +80,7 @@ function* callsOfRound(
   random: SeededRandom,
   requests: RandomRequests,
 ): Generator<RandomCall, never> {
-  for (let grants = 0; ; ) {
+  for (let grants = 0; ;) {
     const next = random.chance(10) ? administration(random, requests) : requests.next();
     const { path } = next.method;
     if (READS.test(path) || dependsOnRelease(next)) continue;

@@ -42,7 +42,7 @@ export async function writeSome(
   load: ClusterLoad,
   puts: number,
 ): Promise<void> {
-  for (const enough = load.puts + puts; load.puts < enough; ) {
+  for (const enough = load.puts + puts; load.puts < enough;) {
     const before = load.puts;
     await cluster.until("writes", async () => load.puts > before || undefined);
   }

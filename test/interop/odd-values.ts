@@ -40,7 +40,7 @@ export class OddValues {
   into(typeName: string, message: Uint8Array, percent: number): Uint8Array {
     const fields = messageFields[typeName] ?? [];
     const writer = new WireWriter();
-    for (const reader = new WireReader(message); reader.position < reader.end; ) {
+    for (const reader = new WireReader(message); reader.position < reader.end;) {
       const tag = reader.tag();
       const type = fields.find(([number]) => number === tag >>> 3)?.[2] ?? "";
       writer.uint32(tag);

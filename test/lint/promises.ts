@@ -9,7 +9,7 @@ import {
   type Node,
   type SourceFile,
   SyntaxKind,
-} from "typescript/unstable/ast";
+} from "typescript/ast";
 import {
   isArrowFunction,
   isAwaitExpression,
@@ -27,8 +27,8 @@ import {
   isReturnStatement,
   isTryStatement,
   isVoidExpression,
-} from "typescript/unstable/ast/is";
-import { API, type Project, SignatureKind, type Type } from "typescript/unstable/sync";
+} from "typescript/ast/is";
+import { API, type Project, SignatureKind, type Type } from "typescript/sync";
 import { isTestFile, type Violation } from "./source-files.ts";
 
 /** What runs for long, and for many. */
@@ -48,7 +48,7 @@ const TERMINATE = "terminate";
 export function checkPromises(folder: string): Violation[] {
   const api = new API({ cwd: folder });
   try {
-    const snapshot = api.updateSnapshot({ openProjects: [join(folder, "tsconfig.json")] });
+    const snapshot = api.createSnapshot({ openProjects: [join(folder, "tsconfig.json")] });
     const [project] = snapshot.getProjects();
     if (project === undefined) throw new Error(`${folder} has no tsconfig.json`);
     const judge = new PromiseJudge(project);

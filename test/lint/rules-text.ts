@@ -71,6 +71,7 @@ const markers: readonly (readonly [pattern: RegExp, what: string])[] = [
     "a silenced type error",
   ],
   [new RegExp(`/${"wo" + "rk"}/(main|shared|notes)\\b`), "a path of somebody's machine"],
+  [/^\s*fc\.assert\(/, "a property that is not awaited, so its failure is not the test's"],
 ];
 
 /** Finds marks of unfinished work and paths of a developer's machine. */

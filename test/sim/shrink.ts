@@ -16,7 +16,7 @@ export async function shrink(failed: SimResult, options: SimOptions): Promise<Si
   let size = Math.ceil(best.faults.length / 2);
   while (size >= 1 && runs < RUNS_MAX) {
     let isSmaller = false;
-    for (let at = 0; at < best.faults.length && runs < RUNS_MAX; ) {
+    for (let at = 0; at < best.faults.length && runs < RUNS_MAX;) {
       const faults = without(best.faults, at, size);
       const result = await simulate({ ...options, faults });
       runs++;

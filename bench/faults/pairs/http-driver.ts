@@ -107,7 +107,7 @@ export class HttpDriver implements Driver {
 
   async holdLease(onRenewed: () => void): Promise<void> {
     const fields = { ID: this.#leases.renewed };
-    for (let renewedMs = performance.now(); performance.now() - renewedMs < RENEWED_TTL * 1000; ) {
+    for (let renewedMs = performance.now(); performance.now() - renewedMs < RENEWED_TTL * 1000;) {
       const body = await this.#call("lease/keepalive", fields, RENEWAL_MS).catch(() => undefined);
       if (body?.result !== undefined) {
         if (body.result.TTL === undefined) return;

@@ -39,7 +39,7 @@ export class PartFile {
 
   append(bytes: Uint8Array): void {
     try {
-      for (let done = 0; done < bytes.length; ) {
+      for (let done = 0; done < bytes.length;) {
         done += fs.writeSync(this.#descriptor, bytes, done, bytes.length - done);
       }
     } catch (error) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { boolFlag, durationFlag, type Flags, int64Flag, listFlag, textFlag } from "./flag.ts";
 import { parseFlags } from "./flag-parser.ts";
@@ -94,11 +94,11 @@ describe("the first mistake ends it", () => {
   });
 });
 
-test("words that cannot be flags come back in their order, whatever flags stand between", () => {
+test("words that cannot be flags come back in their order, whatever flags stand between", async () => {
   const word = fc.string({ minLength: 1 }).filter((text) => !text.startsWith("-"));
   const given = fc.constantFrom("--all", "--out=x", "--limit=3", "-b=false");
   const part = fc.oneof(word, given);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part), (line) => {
       const words = line.filter((text) => !text.startsWith("-"));
       expect(parse(line).words).toEqual(words);
@@ -106,8 +106,8 @@ test("words that cannot be flags come back in their order, whatever flags stand 
   );
 });
 
-test("behind a double dash nothing is a flag", () => {
-  fc.assert(
+test("behind a double dash nothing is a flag", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.string()), fc.array(fc.string()), (before, after) => {
       const plain = before.filter((text) => !text.startsWith("-"));
       const result = parse([...plain, "--", ...after]);
@@ -116,9 +116,9 @@ test("behind a double dash nothing is a flag", () => {
   );
 });
 
-test("any line is either taken apart or refused with a text", () => {
+test("any line is either taken apart or refused with a text", async () => {
   const odd = fc.constantFrom("-", "--", "=", "-o", "--out", "--all=", "-ab", "---", "--limit");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.string(), odd)), (line) => {
       const result = parse(line);
       expect(result.error ?? result.words).toBeDefined();

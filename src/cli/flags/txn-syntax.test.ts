@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { encodeText } from "../../base/byte-text.ts";
 import { goQuote } from "../../base/go-quote.ts";
@@ -46,8 +46,8 @@ describe("compares", () => {
     expect(() => parseCompare(line)).toThrow(new CommandFailure(ExitCode.invalidInput, message));
   });
 
-  test("any key and value can be written", () => {
-    fc.assert(
+  test("any key and value can be written", async () => {
+    await fc.assert(
       fc.property(fc.string(), fc.string(), (name, value) => {
         const compare = parseCompare(`val(${goQuote(name)}) = ${goQuote(value)}`);
         expect(compare.key).toEqual(encodeText(name));

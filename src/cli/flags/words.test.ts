@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { goQuote } from "../../base/go-quote.ts";
 import { splitWords } from "./words.ts";
@@ -27,8 +27,8 @@ test.each<[string, string[] | undefined]>([
   expect(splitWords(line)).toEqual(words);
 });
 
-test("quoted words come back whole", () => {
-  fc.assert(
+test("quoted words come back whole", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.string()), (words) => {
       const line = words.map(goQuote).join(" ");
       expect(splitWords(line)).toEqual(words);

@@ -212,7 +212,7 @@ test("a count keeps its progress at a missing page, also in a store with a very 
   await flush();
   evict(() => true);
   const range = new SlicedRange(store, RangeRequest.create({ ...EVERYTHING, countOnly: true }));
-  for (let interruptions = 0; range.result === undefined; ) {
+  for (let interruptions = 0; range.result === undefined;) {
     const missing = backend.readCached(() => range.step(KEYS), 1);
     interruptions = missing?.wasInterrupted ? interruptions + 1 : 0;
     expect(interruptions).toBeLessThan(INTERRUPTED_SLICES_MAX);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   type Base,
@@ -104,8 +104,8 @@ const anySegments = fc
       .map(([first, more, change]) => segment(first, first + more, change)),
   );
 
-test("the index finds the same segments as a search of all", () => {
-  fc.assert(
+test("the index finds the same segments as a search of all", async () => {
+  await fc.assert(
     fc.property(anySegments, anyIndex, fc.nat(5), (segments, first, more) => {
       expect([...new SegmentIndex(segments).overlapping(first, first + more)]).toEqual(
         segments.filter((each) => each.lastIndex >= first && each.firstIndex <= first + more),
@@ -114,11 +114,11 @@ test("the index finds the same segments as a search of all", () => {
   );
 });
 
-test("the window of a backup does not depend on the other backups", () => {
+test("the window of a backup does not depend on the other backups", async () => {
   const anyBase = fc
     .tuple(anyIndex, fc.nat(2))
     .map(([index, lag]) => base(index, { revision: index - lag }));
-  fc.assert(
+  await fc.assert(
     fc.property(anySegments, fc.array(anyBase), (segments, bases) => {
       expect(withWindows(bases, segments)).toEqual(
         bases.flatMap((one) => withWindows([one], segments)),

@@ -115,7 +115,7 @@ export class AuthStore {
     access: Access,
     next: (first: Uint8Array) => Uint8Array | undefined,
   ): AuthRefusal | undefined {
-    for (let key = next(EMPTY_BYTES); key !== undefined; ) {
+    for (let key = next(EMPTY_BYTES); key !== undefined;) {
       const refusal = this.checkKeys(caller, access, key, EMPTY_BYTES);
       if (refusal !== undefined) return refusal;
       const rights = this.#state.rightsOf(caller.username);

@@ -77,7 +77,7 @@ export class SpanTree {
 
   /** Restores the rule that a red node has a black parent. */
   #balance(added: Node): void {
-    for (let node = added; node.parent?.isRed === true; ) {
+    for (let node = added; node.parent?.isRed === true;) {
       const { parent } = node;
       const top = parent.parent;
       invariant(top !== undefined, "the root is black");

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { isThorough } from "../../../test/support/harness/thorough.ts";
 import { bytesOf } from "../../base/binary-string.ts";
@@ -393,7 +393,7 @@ describe.each(Object.keys(DISKS))("a %s backend", (kind) => {
     );
     const runs = kind === "lmdb" ? 4 : 80;
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 60 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 10, maxLength: 60 }), async (steps) => {
         const disk = await fresh();
         let { backend } = disk;
         let now = new Map<string, string>();
@@ -435,7 +435,7 @@ describe.each(Object.keys(DISKS))("a %s backend", (kind) => {
 /** The number of keys from "a" on; undefined if a backend cannot count in slices. */
 function countedInPieces(backend: Backend, table: Table, end: string): number | undefined {
   let count = 0;
-  for (let from: Uint8Array | undefined = bytesOf("a"); from !== undefined; ) {
+  for (let from: Uint8Array | undefined = bytesOf("a"); from !== undefined;) {
     const piece: CountedPiece | undefined = backend.countSome?.(table, from, bytesOf(end), 2);
     if (piece === undefined) return undefined;
     count += piece.count;

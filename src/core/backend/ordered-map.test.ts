@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { OrderedMap } from "./ordered-map.ts";
 
 describe("the ordered map", () => {
-  it("agrees with a sorted copy of a plain map", () => {
+  it("agrees with a sorted copy of a plain map", async () => {
     const key = fc.string({ unit: fc.constantFrom("a", "b", "\u00ff", "\0"), maxLength: 5 });
     const change = fc.record({ key, value: fc.option(fc.nat()) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 600, size: "max" }), key, (changes, from) => {
         const map = new OrderedMap<number>();
         const plain = new Map<string, number>();

@@ -104,7 +104,7 @@ export function planMigration(
   }
   const steps: StorageVersion[] = [];
   const { major } = from;
-  for (let minor = from.minor; minor !== to.minor; ) {
+  for (let minor = from.minor; minor !== to.minor;) {
     const isUp = minor < to.minor;
     // A step has to be known by the later of its two versions.
     const version = { major, minor: isUp ? minor + 1 : minor };

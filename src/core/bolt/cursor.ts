@@ -7,8 +7,7 @@ import { PageFrame } from "./page-frame.ts";
 
 /** The root of a bucket's tree: a page, or inline in the bucket's value in page `owner`. */
 export type BucketRoot =
-  | { readonly page: number }
-  | { readonly inline: Uint8Array; readonly owner: number };
+  { readonly page: number } | { readonly inline: Uint8Array; readonly owner: number };
 
 /**
  * A position among the pairs of a bucket, in key order. Moving returns false after the last pair or

@@ -51,7 +51,7 @@ function eachId(
 ): void {
   const slice = new Uint8Array(SLICE_BYTES);
   const view = viewOf(slice);
-  for (let done = 0; done < count; ) {
+  for (let done = 0; done < count;) {
     const ids = Math.min(count - done, SLICE_BYTES / ID_BYTES);
     const target = slice.subarray(0, ids * ID_BYTES);
     if (source.readInto(target, start + done * ID_BYTES) < target.length) throw fail("ends early");

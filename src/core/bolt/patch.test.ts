@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { readFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import {
@@ -42,8 +42,8 @@ const buckets = fc
   .array(fc.tuple(fc.constantFrom("a", "b", "c", "d", "e"), plainPairs), { maxLength: 5 })
   .map((list) => new Map(list));
 
-test("buckets get their new content, the others keep theirs, commit after commit", () => {
-  fc.assert(
+test("buckets get their new content, the others keep theirs, commit after commit", async () => {
+  await fc.assert(
     fc.property(
       buckets,
       fc.array(buckets, { maxLength: 4 }),

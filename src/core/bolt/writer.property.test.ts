@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { compareBytes } from "../../base/bytes.ts";
@@ -48,8 +48,8 @@ const options: fc.Arbitrary<BoltWriterOptions> = fc.record({
   txid: fc.bigInt({ min: 1n, max: 1n << 60n }),
 });
 
-test("what is written is read again, sound, and the same each time", () => {
-  fc.assert(
+test("what is written is read again, sound, and the same each time", async () => {
+  await fc.assert(
     fc.property(model, options, (buckets, settings) => {
       const { file, finished } = buildFile(buckets, settings);
       const reader = new BoltReader(file);
@@ -63,8 +63,8 @@ test("what is written is read again, sound, and the same each time", () => {
   );
 });
 
-test("seek finds the first key that is not below the one asked for", () => {
-  fc.assert(
+test("seek finds the first key that is not below the one asked for", async () => {
+  await fc.assert(
     fc.property(pairs, fc.array(key, { maxLength: 30 }), (bucket, asked) => {
       const { file } = buildFile(new Map([["k", bucket]]), { pageBytes: 1024 });
       const cursor = new BoltReader(file).bucket("k")?.cursor();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { BoltReader } from "../bolt/index.ts";
 import { databaseStatus, hashKv, readRevisions } from "./index.ts";
@@ -15,8 +15,8 @@ const change: fc.Arbitrary<Change> = fc.array(
 );
 const changes = fc.array(change, { maxLength: 60 });
 
-test("hashes, revisions and counts are those of a plain list of rows", () => {
-  fc.assert(
+test("hashes, revisions and counts are those of a plain list of rows", async () => {
+  await fc.assert(
     fc.property(changes, fc.nat(), fc.boolean(), fc.boolean(), (all, point, removes, finished) => {
       const history = new KeyHistory();
       for (const one of all) history.change(one);

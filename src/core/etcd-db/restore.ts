@@ -34,8 +34,7 @@ export interface RestoreOptions {
 }
 
 export type RestoreOutcome =
-  | { readonly kind: "restored" }
-  | Exclude<SnapshotVerdict, { readonly kind: "good" }>;
+  { readonly kind: "restored" } | Exclude<SnapshotVerdict, { readonly kind: "good" }>;
 
 /**
  * Creates the database of a new cluster's member from a snapshot, in an empty file, durable when

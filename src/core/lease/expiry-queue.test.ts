@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ExpiryQueue, NOT_QUEUED, type Timed } from "./expiry-queue.ts";
 
@@ -22,12 +22,12 @@ test("nothing is due in an empty queue, nor before its time", () => {
   expect(queue.firstDue(10)).toBe(entry);
 });
 
-test("the first due entry is always an earliest one, whatever is set, moved and removed", () => {
+test("the first due entry is always an earliest one, whatever is set, moved and removed", async () => {
   const step = fc.record({
     name: fc.nat(19),
     dueMs: fc.option(fc.nat(50), { nil: undefined }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const queue = new ExpiryQueue<Entry>();
       const all = entries(20);

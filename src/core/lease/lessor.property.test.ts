@@ -2,7 +2,7 @@
 //
 // Compares the lessor with a naive twin that checks every lease every time.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { openMemoryBackend } from "../backend/index.ts";
 import { MemoryDisk } from "../backend/memory.ts";
@@ -76,8 +76,8 @@ function sorted(ids: readonly bigint[]): bigint[] {
   return ids.toSorted((a, b) => (a < b ? -1 : 1));
 }
 
-test("whatever happens, it knows, renews and hands out the same leases as its twin", () => {
-  fc.assert(
+test("whatever happens, it knows, renews and hands out the same leases as its twin", async () => {
+  await fc.assert(
     fc.property(fc.array(command, { maxLength: 120 }), (commands) => {
       const backend = openMemoryBackend(new MemoryDisk());
       const options = { retryMs: RETRY_MS, promotionExtensionMs: EXTENSION_MS };

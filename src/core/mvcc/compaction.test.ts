@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { encodeRevision } from "../../base/revision-key.ts";
@@ -11,9 +11,9 @@ import { MvccStore } from "./index.ts";
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
 
-test("rows leave the queue in the order of the table", () => {
+test("rows leave the queue in the order of the table", async () => {
   const row = fc.tuple(fc.oneof(fc.nat(20), fc.maxSafeNat()), fc.nat(3), fc.boolean());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(row, { maxLength: 200 }), (rows) => {
       const queue = new DeleteQueue();
       for (const each of rows) queue.add(...each);
@@ -53,7 +53,7 @@ test("compactions that wait, or that a crash interrupts, leave the same rows as 
   const changes = fc.array(fc.tuple(fc.nat(5), fc.boolean()), { minLength: 20, maxLength: 60 });
   const targets = fc.uniqueArray(fc.nat(100), { minLength: 1, maxLength: 4 });
   await fc.assert(
-    fc.asyncProperty(changes, targets, fc.nat(60), async (all, percents, steps) => {
+    fc.property(changes, targets, fc.nat(60), async (all, percents, steps) => {
       const { currentRevision } = storeAfter(all).store;
       const unordered = percents.map(
         (percent) => Math.ceil((currentRevision * percent) / 100) || 1,

@@ -31,7 +31,7 @@ function opened(): { backend: Backend; store: MvccStore } {
 }
 
 function checkAll(store: MvccStore): void {
-  for (const check = store.beginIndexCheck(); check.step(); );
+  for (const check = store.beginIndexCheck(); check.step(););
 }
 
 const edit =

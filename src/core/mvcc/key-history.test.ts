@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { openMemoryBackend } from "../backend/index.ts";
 import type { HistorySlice } from "./history.ts";
@@ -39,30 +39,24 @@ test("the index finds the events that a scan finds, also after a compaction", as
   const history = fc.array(changes, { maxLength: 60, size: "max" });
   const spans = fc.array(span, { minLength: 1, maxLength: 3 });
   await fc.assert(
-    fc.asyncProperty(
-      history,
-      spans,
-      fc.nat(20),
-      fc.nat(9),
-      async (all, ranges, compacted, limit) => {
-        const backend = openMemoryBackend();
-        const store = new MvccStore(backend, { keyPartBytes: 4, compactionHashes: false });
-        for (const each of all) change(store, each);
-        store.compact(compacted);
-        while (!store.compactStep({ maxOperations: 100 }).done) await backend.commit();
-        const query = { ...WHOLE, to: store.currentRevision, keys: new KeySet(ranges) };
-        // An open transaction's rows are not history yet.
-        store.write().put(bytes("a"), bytes("open"), 0n);
-        const first = Math.max(store.compactRevision, 1) + (limit % 3);
-        const found: string[] = [];
-        for (let from = first; from <= query.to; ) {
-          const slice = store.eventsByKey({ ...query, from, eventsMax: limit + 1 }) as HistorySlice;
-          found.push(...shown(slice));
-          from = slice.nextRevision;
-        }
-        expect(found).toEqual(shown(store.eventsFrom({ ...query, from: first })));
-      },
-    ),
+    fc.property(history, spans, fc.nat(20), fc.nat(9), async (all, ranges, compacted, limit) => {
+      const backend = openMemoryBackend();
+      const store = new MvccStore(backend, { keyPartBytes: 4, compactionHashes: false });
+      for (const each of all) change(store, each);
+      store.compact(compacted);
+      while (!store.compactStep({ maxOperations: 100 }).done) await backend.commit();
+      const query = { ...WHOLE, to: store.currentRevision, keys: new KeySet(ranges) };
+      // An open transaction's rows are not history yet.
+      store.write().put(bytes("a"), bytes("open"), 0n);
+      const first = Math.max(store.compactRevision, 1) + (limit % 3);
+      const found: string[] = [];
+      for (let from = first; from <= query.to;) {
+        const slice = store.eventsByKey({ ...query, from, eventsMax: limit + 1 }) as HistorySlice;
+        found.push(...shown(slice));
+        from = slice.nextRevision;
+      }
+      expect(found).toEqual(shown(store.eventsFrom({ ...query, from: first })));
+    }),
     { numRuns: 150 },
   );
 });

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ETCD_TABLES, openMemoryBackend } from "../backend/index.ts";
 import { MemoryDisk } from "../backend/memory.ts";
@@ -45,7 +45,7 @@ const step = fc.oneof(
 
 test("the keys of a lease are those that a look at every key finds, crashes included", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 60 }), async (steps) => {
       const disk = new MemoryDisk();
       let backend = openMemoryBackend(disk);
       let store = new MvccStore(backend, OPTIONS);

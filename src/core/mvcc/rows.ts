@@ -16,7 +16,7 @@ export function scanIntactRows(
   visit: RowVisitor,
   skipped: (key: Uint8Array, tail: Uint8Array | undefined) => void = () => {},
 ): void {
-  for (let next = from; ; ) {
+  for (let next = from; ;) {
     try {
       return backend.scan("key", next, to, visit);
     } catch (error) {

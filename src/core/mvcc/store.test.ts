@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { isThorough } from "../../../test/support/harness/thorough.ts";
 import { type Backend, openLmdbBackend, openMemoryBackend } from "../backend/index.ts";
@@ -126,7 +126,7 @@ class Pair {
     }
     this.#backend.setConsistentIndex(++this.#index, 1);
     // No history, however it was interrupted, may look like corruption.
-    for (const check = this.#store.beginIndexCheck(); check.step(); );
+    for (const check = this.#store.beginIndexCheck(); check.step(););
     expect(this.#store.currentRevision).toBe(this.#twin.current);
     expect(this.#store.compactRevision).toBe(this.#twin.compacted);
   }
@@ -280,7 +280,7 @@ class Pair {
     const all = this.#twin.events(from, this.#twin.current);
     const seen: unknown[] = [];
     const limits = { eventsMax: 2, bytesMax: 1000, rowsMax: 3 };
-    for (let next = from, fromSub = 0; next <= this.#twin.current; ) {
+    for (let next = from, fromSub = 0; next <= this.#twin.current;) {
       const slice = this.#store.eventsFrom({
         from: next,
         fromSub,
@@ -375,7 +375,7 @@ describe("the key space and a naive twin of it", () => {
     async (kind) => {
       const steps = fc.array(step, { minLength: 5, maxLength: 60, size: "max" });
       await fc.assert(
-        fc.asyncProperty(steps, async (all) => {
+        fc.property(steps, async (all) => {
           const disk = kind === "lmdb" ? lmdbDisk() : memoryDisk();
           const pair = new Pair(disk, await disk.open());
           for (const one of all) await pair.run(one);
@@ -388,8 +388,8 @@ describe("the key space and a naive twin of it", () => {
     120_000,
   );
 
-  it("agree when the rows come from another store", () => {
-    fc.assert(
+  it("agree when the rows come from another store", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.array(change, { maxLength: 3 }), { maxLength: 20 }),
         fc.nat(9),

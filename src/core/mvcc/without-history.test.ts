@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { openMemoryBackend } from "../backend/index.ts";
 import { MvccStore } from "./index.ts";
@@ -27,7 +27,7 @@ function apply(store: MvccStore, { key, size, lease }: Change) {
 const text = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toString("latin1");
 
 test("a store without history has the events, replaced pairs and keys of one with it", async () => {
-  const property = fc.asyncProperty(changes, changes, async (imported, later) => {
+  const property = fc.property(changes, changes, async (imported, later) => {
     const [whole, backend] = [new MvccStore(openMemoryBackend()), openMemoryBackend()];
     const base = new MvccStore(backend);
     for (const each of imported) for (const store of [whole, base]) apply(store, each);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import * as gen from "../../../test/support/gen/raftpb.ts";
 import { WireReader } from "../../base/wire-reader.ts";
@@ -92,12 +92,12 @@ const message: fc.Arbitrary<Message> = fc
   .tuple(flatMessage, fc.array(flatMessage, { maxLength: 2 }))
   .map(([outer, inner]) => (inner.length === 0 ? outer : { ...outer, responses: inner }));
 
-function expectRoundTrip<T>(
+async function expectRoundTrip<T>(
   values: fc.Arbitrary<T>,
   write: (value: T, writer: WireWriter) => void,
   read: (reader: WireReader) => T,
-): void {
-  fc.assert(
+): Promise<void> {
+  await fc.assert(
     fc.property(values, (value) => {
       expect(read(new WireReader(plain(write, value)))).toEqual(value);
     }),
@@ -120,13 +120,12 @@ function reader(hex: string): WireReader {
 describe("what is encoded is decoded again", () => {
   it("for entries", () => expectRoundTrip(entry, encodeEntry, decodeEntry));
   it("for hard states", () => expectRoundTrip(hardState, encodeHardState, decodeHardState));
-  it("for configuration states", () => {
-    expectRoundTrip(confState, encodeConfState, decodeConfState);
-  });
+  it("for configuration states", () =>
+    expectRoundTrip(confState, encodeConfState, decodeConfState));
   it("for snapshots", () => expectRoundTrip(snapshot, encodeSnapshot, decodeSnapshot));
   it("for messages", () => expectRoundTrip(message, encodeMessage, (r) => decodeMessage(r)));
-  it("for messages in pieces, which do not copy the entries' data", () => {
-    fc.assert(
+  it("for messages in pieces, which do not copy the entries' data", async () => {
+    await fc.assert(
       fc.property(message, (value) => {
         const pieces = messagePieces(value);
         const joined = new Uint8Array(Buffer.concat(pieces));
@@ -135,15 +134,15 @@ describe("what is encoded is decoded again", () => {
       }),
     );
   });
-  it("for configuration changes", () => {
-    fc.assert(
+  it("for configuration changes", async () => {
+    await fc.assert(
       fc.property(confChange, (change) => {
         expect(decodeConfChange(plain(encodeConfChange, change))).toEqual(change);
       }),
     );
   });
-  it("for configuration changes in the new form", () => {
-    fc.assert(
+  it("for configuration changes in the new form", async () => {
+    await fc.assert(
       fc.property(confChangeV2, (change) => {
         expect(decodeConfChangeV2(plain(encodeConfChangeV2, change))).toEqual(change);
       }),
@@ -152,8 +151,8 @@ describe("what is encoded is decoded again", () => {
 });
 
 describe("the generated codec agrees", () => {
-  it("with encoded entries", () => {
-    fc.assert(
+  it("with encoded entries", async () => {
+    await fc.assert(
       fc.property(entry, (value) => {
         const { Type, Term, Index, Data } = gen.Entry.decode(plain(encodeEntry, value));
         const seen = { type: Type ?? 0, term: Term ?? 0, index: Index ?? 0 };
@@ -163,8 +162,8 @@ describe("the generated codec agrees", () => {
     );
   });
 
-  it("with decoded entries that carry every zero, as older members write them", () => {
-    fc.assert(
+  it("with decoded entries that carry every zero, as older members write them", async () => {
+    await fc.assert(
       fc.property(entry, ({ type, term, index, data }) => {
         const old = new Uint8Array(
           gen.Entry.encode({ Type: type, Term: term, Index: index, Data: data }),
@@ -174,8 +173,8 @@ describe("the generated codec agrees", () => {
     );
   });
 
-  it("with encoded messages", () => {
-    fc.assert(
+  it("with encoded messages", async () => {
+    await fc.assert(
       fc.property(message, (value) => {
         const seen = gen.Message.decode(plain(encodeMessage, value));
         expect(seen.type).toBe(value.type);
@@ -190,8 +189,8 @@ describe("the generated codec agrees", () => {
   });
 });
 
-it("knows the encoded size of an entry", () => {
-  fc.assert(
+it("knows the encoded size of an entry", async () => {
+  await fc.assert(
     fc.property(entry, (value) => {
       expect(entrySize(value)).toBe(plain(encodeEntry, value).length);
     }),
@@ -282,8 +281,8 @@ describe("bytes that cannot be right are refused", () => {
     expect(() => decodeMessage(reader("72 06 72 04 08 04 08 04"))).toThrow("nested too deeply");
   });
 
-  it("arbitrary bytes throw nothing but wire errors", () => {
-    fc.assert(
+  it("arbitrary bytes throw nothing but wire errors", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (input) => {
         try {
           decodeMessage(new WireReader(input));

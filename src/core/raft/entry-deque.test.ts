@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { entrySize } from "./codec.ts";
 import { EntryDeque } from "./entry-deque.ts";
@@ -63,8 +63,8 @@ class NaiveRun {
 }
 
 describe("a run of entries", () => {
-  it("behaves like an array whatever is done to it", () => {
-    fc.assert(
+  it("behaves like an array whatever is done to it", async () => {
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 40 }), part, part, (operations, a, b) => {
         const deque = new EntryDeque(1);
         const naive = new NaiveRun();
@@ -84,8 +84,8 @@ describe("a run of entries", () => {
     );
   });
 
-  it("cuts a slice at a size, but gives one entry whatever its size", () => {
-    fc.assert(
+  it("cuts a slice at a size, but gives one entry whatever its size", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.nat(300), { minLength: 1, maxLength: 30 }),
         fc.nat(1000),

@@ -10,10 +10,7 @@ import { unreachable } from "../../base/invariant.ts";
  * - `snapshot-temporarily-unavailable`: a snapshot is being made; retry later.
  */
 export type StorageRefusal =
-  | "compacted"
-  | "unavailable"
-  | "snapshot-out-of-date"
-  | "snapshot-temporarily-unavailable";
+  "compacted" | "unavailable" | "snapshot-out-of-date" | "snapshot-temporarily-unavailable";
 
 /** A value, or the reason why there is none. Storage values are never strings. */
 export type StorageResult<T> = T | StorageRefusal;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { RaftLog } from "./log.ts";
@@ -102,8 +102,8 @@ class Twins {
 }
 
 describe("the log over storage that lags behind", () => {
-  it("is the log of a plain list", () => {
-    fc.assert(
+  it("is the log of a plain list", async () => {
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 50 }), (operations) => {
         const twins = new Twins();
         for (const op of operations) {
@@ -120,11 +120,11 @@ describe("the log over storage that lags behind", () => {
     );
   });
 
-  it("finds where two logs can still agree", () => {
+  it("finds where two logs can still agree", async () => {
     const rising = fc
       .array(fc.nat(2), { maxLength: 15 })
       .map((steps) => steps.map((_, i) => 1 + steps.slice(0, i + 1).reduce((a, b) => a + b, 0)));
-    fc.assert(
+    await fc.assert(
       fc.property(rising, fc.nat(15), fc.nat(30), (terms, index, term) => {
         const { log } = newLog(terms);
         const at = Math.min(index, terms.length);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { MemoryStorage } from "./memory-storage.ts";
 import { EMPTY_CONF_STATE, type Entry, type Snapshot } from "./types.ts";
@@ -70,9 +70,9 @@ describe("the log in memory", () => {
     expect(storage.createSnapshot(12, undefined, new Uint8Array())).toBe("snapshot-out-of-date");
   });
 
-  it("answers like a plain array whatever is appended and compacted", () => {
+  it("answers like a plain array whatever is appended and compacted", async () => {
     const step = fc.record({ back: fc.nat(5), count: fc.nat(40), compact: fc.nat(30) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const storage = new MemoryStorage();
         let naive: Entry[] = [];

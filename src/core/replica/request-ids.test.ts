@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { RequestIds } from "./request-ids.ts";
 
@@ -40,9 +40,9 @@ test("the counter wraps at 48 bits", () => {
   expect(ids.next()).toBe(0);
 });
 
-test("own IDs are known by their member's part, others are not", () => {
+test("own IDs are known by their member's part, others are not", async () => {
   const ids = new RequestIds(MEMBER, START_MS);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 0, max: 2 ** 48 - 1 }),
       fc.bigInt(1n, 0xffffn),

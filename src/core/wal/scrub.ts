@@ -22,7 +22,7 @@ export function* scrubWal(disk: Disk, directory: string, firstSequence: number):
       const decoder = new SegmentDecoder(file, { crc, isLast: false });
       const isLast = sequence === synced.sequence;
       const end = isLast ? synced.offset : Number.POSITIVE_INFINITY;
-      for (let stepStart = 0; decoder.offset < end && decoder.next() !== undefined; ) {
+      for (let stepStart = 0; decoder.offset < end && decoder.next() !== undefined;) {
         if (decoder.offset - stepStart < STEP_BYTES) continue;
         stepStart = decoder.offset;
         yield;

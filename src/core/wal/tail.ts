@@ -53,7 +53,7 @@ export class WalTail {
     const wantsMore = (): boolean => this.#next <= appliedIndex && this.#committedBytes < bytesMax;
     while (wantsMore() && this.#readFile(appliedIndex, wantsMore));
     const entries: Entry[] = [];
-    for (let bytes = 0; bytes < bytesMax; ) {
+    for (let bytes = 0; bytes < bytesMax;) {
       const entry = this.#committed.first;
       if (entry === undefined || entry.index > appliedIndex) break;
       if (entry.index !== (entries[0] ?? entry).index + entries.length) break;

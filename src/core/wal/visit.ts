@@ -71,7 +71,7 @@ function findNonZero(
   from: number,
   end: number,
 ): number | undefined {
-  for (let at = from; at < end; ) {
+  for (let at = from; at < end;) {
     const bytes = read(at);
     // The file has shrunk meanwhile: there is nothing more to read.
     if (bytes.length === 0) return undefined;

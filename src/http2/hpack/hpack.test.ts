@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   type Field,
@@ -107,9 +107,9 @@ describe("the Huffman code", () => {
     expect(filled).toBe(2 ** 30);
   });
 
-  test("decodes every text it encodes", () => {
+  test("decodes every text it encodes", async () => {
     const octets = fc.array(fc.integer({ min: 0, max: 255 }), { maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(octets, (values) => {
         const coded = huffmanEncode(Buffer.from(values).toString("latin1"));
         const target = Buffer.alloc(coded.length * 2);
@@ -150,8 +150,8 @@ describe("decoding", () => {
     choices: fc.array(choice, { maxLength: 8 }),
   });
 
-  test("reads what a plain twin encodes, block after block", () => {
-    fc.assert(
+  test("reads what a plain twin encodes, block after block", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 10 }), (steps) => {
         const twin = new HpackTwin();
         const decoder = new HpackDecoder(1 << 20);
@@ -167,8 +167,8 @@ describe("decoding", () => {
     );
   });
 
-  test("never does worse on random bytes than to refuse them", () => {
-    fc.assert(
+  test("never does worse on random bytes than to refuse them", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         const decoder = new HpackDecoder(4096);
         try {

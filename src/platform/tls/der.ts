@@ -69,7 +69,7 @@ export function headerAt(bytes: Buffer, at: number, limit = bytes.length): Heade
 /** @throws {DerError} unless the bytes are a series of values */
 export function valuesIn(bytes: Buffer): Value[] {
   const values: Value[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const { tag, start, end, isShortest } = headerAt(bytes, at);
     values.push({ tag, content: bytes.subarray(start, end), isShortest });
     at = end;

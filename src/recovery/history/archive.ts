@@ -133,7 +133,7 @@ export class Archive implements KeySource {
   }
 
   async *pieces(range: KeyRange, namesOnly = false): AsyncGenerator<readonly KeyValue[]> {
-    for (let span = spanOf(range); ; ) {
+    for (let span = spanOf(range); ;) {
       const kvs = await this.#cursor("pairs", span, namesOnly);
       const last = kvs.at(-1);
       if (last === undefined) return;

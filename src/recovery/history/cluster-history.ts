@@ -83,7 +83,7 @@ export class ClusterHistory {
     let { current } = await this.read(range.key);
     const end = current;
     let obstacle: string | undefined;
-    for (let reached = after; reached < end; ) {
+    for (let reached = after; reached < end;) {
       if (obstacle === undefined && !(await this.mayWatch(reached, current))) {
         const linear = yield* this.#withoutWatch(range, reached, withPrevious);
         if (typeof linear === "number") reached = linear;
@@ -103,7 +103,7 @@ export class ClusterHistory {
   async versionsUpTo(newest: KeyValue, after: number): Promise<KeyValue[]> {
     const versions: KeyValue[] = [];
     let bytes = 0;
-    for (let kv: KeyValue | undefined = newest; kv !== undefined && kv.modRevision > after; ) {
+    for (let kv: KeyValue | undefined = newest; kv !== undefined && kv.modRevision > after;) {
       versions.push(kv);
       bytes += kv.value.length;
       if (kv.version === 1 || versions.length >= VERSIONS.count || bytes > VERSIONS.bytes) break;

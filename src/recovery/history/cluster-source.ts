@@ -104,7 +104,7 @@ class ClusterSource implements KeySource {
 
   async *#paged(range: KeyRange, keysOnly: boolean): AsyncGenerator<readonly KeyValue[]> {
     let limit = keysOnly ? NAMES : PAIRS_FIRST;
-    for (let rest = range; ; ) {
+    for (let rest = range; ;) {
       const { kvs, more } = await this.#page(rest, keysOnly, limit);
       if (kvs.length > 0) yield kvs;
       const last = kvs.at(-1);

@@ -32,7 +32,7 @@ export class SnapshotEvents {
   *latestPuts(): Generator<KeyValue> {
     const [rows, changed] = [new KeyRows(this.#reader), new Set<string>()];
     let isFirst = true;
-    for (let more = rows.last(); more; ) {
+    for (let more = rows.last(); more;) {
       let longest: { readonly pair: KeyValue; readonly hasChanged: boolean } | undefined;
       for (const { main } = rows; more && rows.main === main; more = rows.previous()) {
         const name = nameIn(rows, ALL_KEYS);

@@ -20,7 +20,7 @@ export interface Revision {
 export function splitResponse(bytes: Uint8Array): { rest: WatchResponse; revisions: Revision[] } {
   const others: Uint8Array[] = [];
   const spans: { number: number; start: number; end: number; kept: Event[] }[] = [];
-  for (const reader = new WireReader(bytes); reader.position < reader.end; ) {
+  for (const reader = new WireReader(bytes); reader.position < reader.end;) {
     const start = reader.position;
     const tag = reader.tag();
     if (tag !== EVENT_TAG) {
@@ -49,7 +49,7 @@ export function splitResponse(bytes: Uint8Array): { rest: WatchResponse; revisio
 }
 
 function* eventsIn(bytes: Uint8Array): Generator<Event> {
-  for (const reader = new WireReader(bytes); reader.position < reader.end; ) {
+  for (const reader = new WireReader(bytes); reader.position < reader.end;) {
     const tag = reader.tag();
     if (tag === EVENT_TAG) yield Event.decode(reader.bytes());
     else reader.skip(tag);

@@ -285,7 +285,7 @@ export class BackupDirectory implements BackupStore {
   async #write(source: BackupSource, file: DiskFile, signal: AbortSignal) {
     let checkedAt = 0;
     let syncedAt = 0;
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const chunk = await source.next();
       signal.throwIfAborted();
       if (chunk.kind === "end") return { length: at, hash: chunk.hash };

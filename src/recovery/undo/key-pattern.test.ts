@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { KeyPattern, patternOf } from "./key-pattern.ts";
 
@@ -25,9 +25,9 @@ test.each([
   expect(new KeyPattern(pattern).matches(binary(key))).toBe(matches);
 });
 
-test("a pattern agrees with the regular expression that it stands for", () => {
+test("a pattern agrees with the regular expression that it stands for", async () => {
   const text = (letters: string) => fc.string({ unit: fc.constantFrom(...letters), maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(text("ab*?"), text("ab"), (pattern, key) => {
       const expression = new RegExp(`^${pattern.replaceAll("*", ".*").replaceAll("?", ".")}$`);
       return new KeyPattern(pattern).matches(key) === expression.test(key);
@@ -40,9 +40,9 @@ test("a pattern with many stars ends on a long key", () => {
   expect(new KeyPattern(`${"*a".repeat(50)}b`).matches("a".repeat(5000))).toBe(false);
 });
 
-test("the pattern of a key is printable, and matches only that key", () => {
+test("the pattern of a key is printable, and matches only that key", async () => {
   const key = fc.string({ unit: fc.constantFrom(..."\\*?x41\0\x1b\xff"), maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(key, key, (one, other) => {
       const pattern = new KeyPattern(patternOf(one));
       expect(patternOf(one)).toMatch(/^[ -~]*$/);

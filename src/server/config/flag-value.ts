@@ -17,8 +17,7 @@ export type FlagValue =
   | { readonly kind: "list"; readonly items: readonly string[] };
 
 export type FlagValueResult =
-  | { readonly ok: true; readonly value: FlagValue }
-  | { readonly ok: false; readonly error: string };
+  { readonly ok: true; readonly value: FlagValue } | { readonly ok: false; readonly error: string };
 
 const refuse = (error: string): FlagValueResult => ({ ok: false, error });
 const accept = (value: FlagValue): FlagValueResult => ({ ok: true, value });

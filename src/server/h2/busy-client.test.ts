@@ -113,7 +113,7 @@ describe("metadata", () => {
 test.each([1, 2, 3, 4, 5, 6])("an answer comes through windows of %d bytes", async (bytes) => {
   const client = greet(await serve(), setting(4, bytes));
   client.send(request(1, ECHO, "small"));
-  for (let seen = 0; seen < 10; ) {
+  for (let seen = 0; seen < 10;) {
     seen = await client.until(() => {
       const { length } = client.body(1);
       return length > seen ? length : undefined;

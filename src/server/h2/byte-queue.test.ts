@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ByteQueue } from "./byte-queue.ts";
 
@@ -13,8 +13,8 @@ const step = fc.oneof(
 );
 
 describe("a byte queue", () => {
-  test("gives back what was put in, in order, whatever the pieces", () => {
-    fc.assert(
+  test("gives back what was put in, in order, whatever the pieces", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const queue = new ByteQueue();
         let twin: number[] = [];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { type Deadlined, DeadlineWheel } from "./deadline-wheel.ts";
 
@@ -30,9 +30,9 @@ afterEach(() => {
 });
 
 describe("a deadline wheel", () => {
-  test("tells each entry once, never early, and at most a slot late", () => {
+  test("tells each entry once, never early, and at most a slot late", async () => {
     const delays = fc.array(fc.integer({ min: 1, max: 20_000 }), { minLength: 1, maxLength: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(delays, fc.array(fc.nat({ max: 3000 }), { maxLength: 30 }), (waits, gaps) => {
         const wheel = new DeadlineWheel(clock);
         const entries = waits.map((wait, index) => {

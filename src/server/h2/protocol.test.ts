@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { connect as connectHttp2 } from "node:http2";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
 import {
   clientPreface,
@@ -135,21 +135,18 @@ describe("requests", () => {
     const client = greet(served);
     let id = -1;
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.integer({ min: 1, max: 400 }), { maxLength: 12 }),
-        async (sizes) => {
-          id += 2;
-          client.send(headers(id, requestFields(ECHO)));
-          let at = 0;
-          for (const size of sizes) {
-            client.send(data(id, whole.subarray(at, at + size)));
-            at += size;
-          }
-          client.send(data(id, whole.subarray(at), FLAG_END_STREAM));
-          expect(await client.response(id)).toMatchObject({ "grpc-status": "0" });
-          expect(client.body(id)).toEqual(whole);
-        },
-      ),
+      fc.property(fc.array(fc.integer({ min: 1, max: 400 }), { maxLength: 12 }), async (sizes) => {
+        id += 2;
+        client.send(headers(id, requestFields(ECHO)));
+        let at = 0;
+        for (const size of sizes) {
+          client.send(data(id, whole.subarray(at, at + size)));
+          at += size;
+        }
+        client.send(data(id, whole.subarray(at), FLAG_END_STREAM));
+        expect(await client.response(id)).toMatchObject({ "grpc-status": "0" });
+        expect(client.body(id)).toEqual(whole);
+      }),
       { numRuns: 40, examples: [[[5]], [[4]], [[6]], [[5, 400]]] },
     );
   });

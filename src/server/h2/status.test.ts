@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { base64ErrorAt } from "./metadata.ts";
 import { parseTimeout, percentEncode, quoted } from "./status.ts";
@@ -11,8 +11,8 @@ describe("percent encoding", () => {
     expect(percentEncode("100%\n\u00e4")).toBe("100%25%0A%C3%A4");
   });
 
-  test("can be undone for every text", () => {
-    fc.assert(
+  test("can be undone for every text", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "grapheme" }), (text) => {
         const encoded = percentEncode(text);
         expect(encoded).toMatch(/^[ -~]*$/);

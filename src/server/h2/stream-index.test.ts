@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { StreamIndex } from "./stream-index.ts";
 
 describe("a stream index", () => {
-  test("finds, counts and lists what a map would", () => {
+  test("finds, counts and lists what a map would", async () => {
     const step = fc.record({ odd: fc.nat({ max: 200 }), remove: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 400 }), (steps) => {
         const index = new StreamIndex<{ readonly id: number }>();
         const twin = new Map<number, { readonly id: number }>();

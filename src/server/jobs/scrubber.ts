@@ -98,7 +98,7 @@ export class Scrubber {
   async #checkIndex(): Promise<void> {
     const { store, work } = this.#options;
     const check = store.beginIndexCheck();
-    for (let hasMore = true; hasMore && !work.isStopped; ) {
+    for (let hasMore = true; hasMore && !work.isStopped;) {
       const before = check.bytes;
       await work.slice(() => {
         hasMore = check.step();

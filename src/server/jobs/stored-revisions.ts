@@ -24,7 +24,7 @@ export async function storedRevisions(
   timers: Pick<Timers, "after">,
   visit: (row: KvView) => boolean,
 ): Promise<void> {
-  for (let next: Uint8Array | undefined = new Uint8Array(0); next !== undefined; ) {
+  for (let next: Uint8Array | undefined = new Uint8Array(0); next !== undefined;) {
     const from: Uint8Array = next;
     let [rows, bytes] = [0, 0];
     next = undefined;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   AlarmResponse,
@@ -75,7 +75,7 @@ describe("from the wire to JSON", () => {
 });
 
 describe("from JSON to the wire", () => {
-  test("what was written is read again", () => {
+  test("what was written is read again", async () => {
     const binary = fc.uint8Array({ maxLength: 8 });
     const put = fc.record({
       key: binary,
@@ -91,7 +91,7 @@ describe("from JSON to the wire", () => {
       compare: fc.array(compare, { maxLength: 3 }),
       success: fc.array(fc.record({ requestPut: put }), { maxLength: 3 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(txn, fc.boolean(), (request, isIndented) => {
         const message = TxnRequest.encode(request);
         const json = toJson(TxnRequest.typeName, message);
@@ -148,8 +148,8 @@ describe("from JSON to the wire", () => {
 });
 
 describe("the end of a value", () => {
-  test("is found whatever the pieces are", () => {
-    fc.assert(
+  test("is found whatever the pieces are", async () => {
+    await fc.assert(
       fc.property(fc.json(), fc.array(fc.nat(60)), fc.boolean(), (text, cuts, isFollowed) => {
         const sorted = [...new Set(cuts)].sort((a, b) => a - b);
         const sent = isFollowed ? `${text} {}` : text;
@@ -162,7 +162,7 @@ describe("the end of a value", () => {
     for (const text of ['{"a":"b', "[1", "-", '"\\', "1e", "tru"]) expect(endOf(text)).toBe(-1);
   });
 
-  test("is found in JSON, and in nothing else", () => {
+  test("is found in JSON, and in nothing else", async () => {
     const character = fc.constantFrom(...'{}[]:,"\\ue19-.+ tnu\n');
     const parses = (text: string): boolean => {
       try {
@@ -180,7 +180,7 @@ describe("the end of a value", () => {
         return -1;
       }
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(character, { maxLength: 12 }), (characters) => {
         const text = characters.join("");
         const end = found(text);

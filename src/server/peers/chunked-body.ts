@@ -30,7 +30,7 @@ export class ChunkedBody {
 
   /** False once the body has ended. After a `ChunkError` the body cannot be used any more. */
   push(bytes: Uint8Array, start: number, end: number): boolean {
-    for (let at = start; at < end && this.#state !== "ended"; ) {
+    for (let at = start; at < end && this.#state !== "ended";) {
       if (this.#state !== "data") {
         this.#readFraming(bytes[at++] as number);
         continue;

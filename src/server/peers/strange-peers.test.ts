@@ -172,7 +172,7 @@ test("a snapshot that is rejected while it is being sent ends with the peer's re
   const url = await urlOf(
     createServer(async (request, response) => {
       const chunks = request[Symbol.asyncIterator]();
-      for (let bytes = 0; bytes < 100_000; ) bytes += (await chunks.next()).value.length;
+      for (let bytes = 0; bytes < 100_000;) bytes += (await chunks.next()).value.length;
       response.writeHead(500).end("no space");
     }),
   );

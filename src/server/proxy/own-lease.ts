@@ -48,7 +48,7 @@ export class OwnLease {
   /** Renews the lease; resolves when it has expired, or must be assumed to have. */
   async untilOver(): Promise<void> {
     const { link, signal } = this.#options;
-    for (let isReplaced = true; isReplaced; ) {
+    for (let isReplaced = true; isReplaced;) {
       isReplaced = await link.with(async (client, replaced) => {
         await this.#renew(client, AbortSignal.any([signal, replaced]));
         return replaced.aborted;

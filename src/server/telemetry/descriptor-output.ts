@@ -25,7 +25,7 @@ export interface LogOutput {
 export function blockUntilDone(remaining: () => number): void {
   const startMs = performance.now();
   let progressMs = startMs;
-  for (let before = remaining(); before > 0; ) {
+  for (let before = remaining(); before > 0;) {
     const nowMs = performance.now();
     if (nowMs - progressMs > FLUSH_STALL_MS || nowMs - startMs > FLUSH_MS_MAX) return;
     blockFor(1);

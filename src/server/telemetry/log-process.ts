@@ -28,7 +28,7 @@ function open(): (line: string) => void {
   const fd = path === undefined ? INHERITED_FD : openSync(path, "a", FILE_MODE);
   return (line) => {
     const bytes = Buffer.from(line);
-    for (let at = 0; at < bytes.length; ) at += writeSync(fd, bytes, at);
+    for (let at = 0; at < bytes.length;) at += writeSync(fd, bytes, at);
   };
 }
 
@@ -66,7 +66,7 @@ report(STDOUT, " ");
 report(STDOUT, `${JSON.stringify(await firstOpen())}\n`);
 const buffer = Buffer.alloc(READ_BYTES);
 const decoder = new StringDecoder();
-for (let rest = ""; ; ) {
+for (let rest = ""; ;) {
   // Asynchronous, so that rotated files are compressed meanwhile. A reset ends the input too.
   const { bytesRead } = await promisify(read)(STDIN, buffer, 0, READ_BYTES, null).catch(() => ({
     bytesRead: 0,

@@ -21,9 +21,7 @@ export interface HistogramSpec<L extends readonly string[]> {
 }
 
 export type MetricSpec =
-  | CounterSpec<readonly string[]>
-  | GaugeSpec<readonly string[]>
-  | HistogramSpec<readonly string[]>;
+  CounterSpec<readonly string[]> | GaugeSpec<readonly string[]> | HistogramSpec<readonly string[]>;
 
 export function counter(help: string): CounterSpec<readonly []>;
 export function counter<const L extends readonly string[]>(help: string, labels: L): CounterSpec<L>;

@@ -52,7 +52,7 @@ export class RotatingFile {
     const bytes = Buffer.from(line, "utf8");
     const sizeMax = (this.#rotation.maxSizeMib || SIZE_MIB_DEFAULT) * MIB;
     if (this.#size > 0 && this.#size + bytes.length > sizeMax) this.#rotate();
-    for (let written = 0; written < bytes.length; ) {
+    for (let written = 0; written < bytes.length;) {
       written += writeSync(this.#descriptor, bytes, written);
     }
     this.#size += bytes.length;

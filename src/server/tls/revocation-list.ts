@@ -71,7 +71,7 @@ function partsOf(file: Buffer): { issuer: Buffer; entries: Buffer } {
 
 /** Calls `take` with the offset of each serial number, and the offsets of its content. */
 function forEachSerial(entries: Buffer, take: (at: number, start: number, end: number) => void) {
-  for (let at = 0; at < entries.length; ) {
+  for (let at = 0; at < entries.length;) {
     const entry = headerAt(entries, at);
     const { tag, start, end } = headerAt(entries, entry.start, entry.end);
     if (entry.tag !== Tag.sequence || tag !== Tag.integer || start === end) {

@@ -30,7 +30,7 @@ export async function searchKeys(access: Access, search: Search): Promise<Uint8A
   let count = 0;
   let revision = 0;
   for (const range of inOrder(search.ranges, search.from)) {
-    for (let at = range.key; ; ) {
+    for (let at = range.key; ;) {
       const request = { key: at, rangeEnd: range.rangeEnd, limit: PAGE_KEYS, revision };
       const { kvs, header } = await readNames(access, request);
       if (search.signal.aborted) return undefined;

@@ -23,10 +23,7 @@ if (!available) console.log("interactive-watch: left out, test/interop/bin is no
 
 /** A line to type, a key to write, a text to wait for on either output, or the program's exit. */
 type Step =
-  | { readonly type: string }
-  | { readonly put: string }
-  | { readonly until: string }
-  | "exit";
+  { readonly type: string } | { readonly put: string } | { readonly until: string } | "exit";
 
 interface Scenario {
   readonly name: string;

@@ -134,7 +134,7 @@ test("ranges that arrive together, more than a turn has time for, each get their
 
 function responses(body: Buffer): WatchResponse[] {
   const found: WatchResponse[] = [];
-  for (let at = 0; at + 5 <= body.length; ) {
+  for (let at = 0; at + 5 <= body.length;) {
     const end = at + 5 + body.readUInt32BE(at + 1);
     if (end > body.length) break;
     found.push(WatchResponse.decode(body.subarray(at + 5, end)));

@@ -105,7 +105,7 @@ export class TerminalScreen {
 
   /** Draws it again until nothing changes any more. A draw can start a read, which a later one shows. */
   async settle(): Promise<void> {
-    for (let before = ""; ; ) {
+    for (let before = ""; ;) {
       this.#top.onChange();
       const text = await this.text();
       if (text === before && !/ reading *$/m.test(text)) return;

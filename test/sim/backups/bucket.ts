@@ -81,7 +81,7 @@ export class SimBucket {
         .slice(0, PAGE_LENGTH);
     return {
       async *listPages(url, { prefix = "", after = "" } = {}) {
-        for (let page = list(url, prefix, after); page.length > 0; ) {
+        for (let page = list(url, prefix, after); page.length > 0;) {
           yield page;
           page = page.length < PAGE_LENGTH ? [] : list(url, prefix, page.at(-1)?.name ?? "");
         }

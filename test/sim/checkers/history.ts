@@ -42,7 +42,7 @@ export class KeyHistory {
 
   /** A member has applied changes, directly after its earlier ones. */
   onEvents(name: string, events: readonly StoredEvent[]): void {
-    for (let at = 0; at < events.length; ) {
+    for (let at = 0; at < events.length;) {
       const main = events[at]?.main ?? 0;
       let end = at;
       while (events[end]?.main === main) end++;

@@ -47,7 +47,7 @@ function seenBy(history: readonly Operation[]): Map<string, number> {
     if (typeof observed === "string") see(observed, returnedMs);
   }
   // A conditional write that took effect, as its value shows, must have seen the expected value.
-  for (let isOpen = true; isOpen; ) {
+  for (let isOpen = true; isOpen;) {
     isOpen = false;
     for (const { value, expected } of history) {
       const byMs = typeof value === "string" ? seenMs.get(value) : undefined;

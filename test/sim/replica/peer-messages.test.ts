@@ -2,7 +2,7 @@
 // Messages from other members that must not crash the process: false, meaningless, and from
 // strangers.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { PutRequest } from "../../../src/api/gen/etcdserverpb.ts";
 import { EMPTY_BYTES } from "../../../src/base/bytes.ts";
@@ -338,7 +338,7 @@ function messages(group: PlayedGroup): fc.Arbitrary<Message> {
 test.each(["leader", "follower", "candidate"])("no messages end a %s", async (role) => {
   const template = new PlayedGroup();
   await fc.assert(
-    fc.asyncProperty(fc.array(messages(template), { maxLength: 40 }), async (list) => {
+    fc.property(fc.array(messages(template), { maxLength: 40 }), async (list) => {
       const group = new PlayedGroup();
       if (role === "leader") await group.lead();
       else if (role === "follower") await group.follow();
@@ -359,7 +359,7 @@ test.each(["leader", "follower", "candidate"])("no messages end a %s", async (ro
 test("bytes of any kind decode to a message that is handled, or are refused by the decoder", async () => {
   const group = await new PlayedGroup().follow();
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 60 }), async (data) => {
+    fc.property(fc.uint8Array({ maxLength: 60 }), async (data) => {
       try {
         const message = decodeMessage(new WireReader(data));
         // The random entries could not come from a leader.

@@ -35,9 +35,7 @@ export const operatorKinds = [
 ] as const;
 /** The last kind is what corruption would lead to if a start missed it. */
 export type DiskKind =
-  | (typeof faultKinds)[number]
-  | (typeof operatorKinds)[number]
-  | "rolled back unnoticed";
+  (typeof faultKinds)[number] | (typeof operatorKinds)[number] | "rolled back unnoticed";
 
 function machineWith(rules: Rules, kind: DiskKind, at: number, count: number): Machine {
   const initial = initialLog(count);

@@ -111,7 +111,7 @@ async function fillDisk({ members, at, forMs }: Strike): Promise<void> {
     const server = cluster.member(one).process;
     await disk?.fill();
     // Members reserve room for their log; large values use it up.
-    for (const endMs = performance.now() + forMs; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + forMs; performance.now() < endMs;) {
       if (server?.hasExited === true) break;
       const keys = Array.from({ length: LARGE_KEYS }, (_, key) => `${UNWATCHED}${key}`);
       const limits = { timeoutMs: LARGE_PUT_MS_MAX };

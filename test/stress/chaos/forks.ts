@@ -98,7 +98,7 @@ export class Forks {
   /** The timeline in the member's own file must lead to its last write. */
   async #untilRestorable({ dataDir, values, lastRevision }: Life): Promise<void> {
     let found = "";
-    for (const endMs = performance.now() + UPLOAD_MS_MAX; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + UPLOAD_MS_MAX; performance.now() < endMs;) {
       const result = await this.#restore("--to=latest", `--timeline=${timelineOf(dataDir)}`);
       if (result.value === values.get(lastRevision)) return;
       found = result.value ?? result.stderr;

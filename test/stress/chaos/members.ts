@@ -172,7 +172,7 @@ export class Members {
   /** Tries again until there is a result: members that have no faults any more have to recover. */
   async #recovered<T>(what: string, look: () => Promise<T | undefined>): Promise<T> {
     let cause: unknown;
-    for (const endMs = performance.now() + RECOVERY_MS_MAX; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + RECOVERY_MS_MAX; performance.now() < endMs;) {
       await this.#checkProcesses();
       try {
         const found = await look();

@@ -202,7 +202,7 @@ function areAlike(whole: Buffer, pieces: Buffer): boolean {
 
 function splitPings(bytes: Buffer): { pings: string[]; others: string[] } {
   const frames = { pings: [] as string[], others: [] as string[] };
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + 9 + bytes.readUIntBE(at, 3);
     frames[bytes[at + 3] === FRAME_PING ? "pings" : "others"].push(bytes.toString("hex", at, end));
     at = end;

@@ -60,7 +60,7 @@ function decodeAll(
   const decoder = new HpackDecoder(LIST_BYTES_MAX);
   const lines: string[] = [];
   try {
-    for (let at = 0; at + 2 <= bytes.length; ) {
+    for (let at = 0; at + 2 <= bytes.length;) {
       const end = Math.min(bytes.length, at + 2 + bytes.readUInt16BE(at));
       const fields = decode(decoder, at + 2, end);
       const listBytes = fields.reduce((sum, field) => sum + field.bytes, 0);

@@ -133,7 +133,7 @@ function checkRealTime(attempts: readonly Attempt[]): string[] {
   let next = 0;
   let revisionMax = 0;
   for (const attempt of attempts.toSorted((a, b) => a.startedAt - b.startedAt)) {
-    for (let end = ends[next]; end !== undefined && end.endedAt < attempt.startedAt; ) {
+    for (let end = ends[next]; end !== undefined && end.endedAt < attempt.startedAt;) {
       revisionMax = Math.max(revisionMax, end.revision);
       next += 1;
       end = ends[next];

@@ -167,7 +167,7 @@ class Soak {
     let answered = this.#calls.answered;
     let sampledAt = startedAt;
     this.#calls.takeLatencyP99Ms();
-    for (let isOver = false; !isOver; ) {
+    for (let isOver = false; !isOver;) {
       await delay(Math.min(this.#period(sampleMs), durationMs - (sampledAt - startedAt)));
       const now = performance.now();
       const { resident, anonymous } = memoryOf(this.#server);

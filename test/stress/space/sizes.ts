@@ -26,7 +26,7 @@ async function measure(command: ServerCommand, name: DataSetName, quotaBytes: nu
   for (let round = 0; round <= ROUNDS; round++) {
     await compact(client);
     const wanted = quotaBytes - (await sizesOf(server)).dataBytes;
-    for (let bytes = 0; bytes < wanted; ) bytes += await data.write(client);
+    for (let bytes = 0; bytes < wanted;) bytes += await data.write(client);
   }
   await delay(IDLE_MS);
   const { fileBytes, pagesBytes, dataBytes } = await sizesOf(server);

@@ -123,7 +123,7 @@ export class OtherEncodings {
 
 function valuesOf(message: Uint8Array): Map<number, Value[]> {
   const values = new Map<number, Value[]>();
-  for (const reader = new WireReader(message); reader.position < reader.end; ) {
+  for (const reader = new WireReader(message); reader.position < reader.end;) {
     const tag = reader.tag();
     const value = (tag & 7) === 0 ? reader.uint64() : reader.bytes();
     values.set(tag >>> 3, [...(values.get(tag >>> 3) ?? []), value]);

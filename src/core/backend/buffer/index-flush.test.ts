@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type Backend, openLmdbBackend, openMemoryBackend } from "../index.ts";
 import { INDEX_OPERATIONS } from "../limits.ts";
@@ -129,10 +129,10 @@ describe("a flush of the index", () => {
   });
 });
 
-it("sorts operations by table and by the whole key", () => {
+it("sorts operations by table and by the whole key", async () => {
   const key = fc.string({ unit: fc.constantFrom("\0", "a", "/registry/", "\x7f"), minLength: 1 });
   const row = fc.tuple(fc.nat(2), key).map((parts) => parts.join(""));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(row, { maxLength: 60 }), (rows) => {
       const log = new OperationLog();
       for (const each of rows) log.appendDelete(Number(each[0]), Buffer.from(each.slice(1)));

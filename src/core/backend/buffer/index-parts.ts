@@ -78,7 +78,7 @@ export class IndexParts {
     const parts: number[] = [];
     visitOperations([source], (table, _isPut, buffer, keyStart, keyEnd) => {
       let low = 0;
-      for (let high = this.bounds.length; low < high; ) {
+      for (let high = this.bounds.length; low < high;) {
         const middle = (low + high) >>> 1;
         const { table: other, key } = this.bounds[middle] as RowPosition;
         const order = table - other || compareSlices(buffer, keyStart, keyEnd, key, 0, key.length);

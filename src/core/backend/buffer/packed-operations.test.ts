@@ -22,7 +22,7 @@ function logOf(valueBytes: readonly number[]): OperationLog {
 
 function packAll(packer: OperationPacker, log: OperationLog): PackedOperations[] {
   const packs: PackedOperations[] = [];
-  for (let first = 0; first < log.chunkCount; ) {
+  for (let first = 0; first < log.chunkCount;) {
     const { pack, next } = packer.pack(log, first);
     packs.push(pack);
     first = next;

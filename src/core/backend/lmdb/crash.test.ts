@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { type Backend, openLmdbBackend } from "../index.ts";
 
@@ -122,7 +122,9 @@ describe("a crash", () => {
     const before = readFileSync(copy);
     const after = readFileSync(file);
     await backend.close();
-    const seeds = fc.sample(fc.tuple(fc.integer(), fc.integer({ min: 0, max: 100 })), 8);
+    const seeds = await fc.sample(fc.tuple(fc.integer(), fc.integer({ min: 0, max: 100 })), {
+      numRuns: 8,
+    });
     for (const [seed, percent] of [...seeds, [1, 0] as const, [1, 100] as const]) {
       const torn = freshDirectory();
       writeFileSync(join(torn, "data.mdb"), mixed(before, after, seed, percent));

@@ -143,7 +143,7 @@ class LmdbBase implements BaseStore {
 
   async write(rows: OperationLog): Promise<void> {
     // One pack per turn, so that the loop is not blocked for longer.
-    for (let chunk = 0; chunk < rows.chunkCount; ) {
+    for (let chunk = 0; chunk < rows.chunkCount;) {
       if (chunk > 0) await nextTurn();
       chunk = this.#writer.sendRows(rows, chunk);
     }

@@ -68,7 +68,7 @@ export function decodeChecksums(bytes: Uint8Array): PageChecksums | undefined {
 function applyRecord(record: Uint32Array, checksums: PageChecksums): void {
   checksums.isComplete = record[1] === 1;
   checksums.state.set(bytesOf(record.subarray(STATE_AT, RUNS_AT)));
-  for (let at = RUNS_AT; at < record.length - 1; ) {
+  for (let at = RUNS_AT; at < record.length - 1;) {
     const first = record[at++] as number;
     const end = first + (record[at++] as number);
     for (let page = first; page < end; page++) checksums.set(page, record[at++] as number);

@@ -118,7 +118,7 @@ export class ChecksumStream {
 
   /** `position` is the start of a page, or where the previous bytes ended. */
   take(bytes: Uint8Array, position: number): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const offset = (position + at) % PAGE_BYTES;
       const part = bytes.subarray(at, at + PAGE_BYTES - offset);
       const page = Math.floor((position + at) / PAGE_BYTES);

@@ -2,7 +2,7 @@
 
 import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { SeededRandom } from "../../../../test/support/harness/seeded-random.ts";
 import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
@@ -70,40 +70,43 @@ function forgetChecksums(environment: LmdbEnvironment): void {
 const numbered = (count: number, value: string) =>
   Array.from({ length: count }, (_, at) => [`key ${1000 + at}`, value] as const);
 
-test.each([8, KEY_BYTES_MAX])("ranges agree with a sorted list (keys of %i bytes)", (keyBytes) => {
-  const random = new SeededRandom(keyBytes);
-  const environment = opened();
-  const model = new Map<string, string>();
-  const keyOf = (number: number): string =>
-    String(number).padEnd(number % 3 === 0 ? keyBytes : 1, number % 2 === 0 ? "\0" : "\xff");
-  for (let commit = 0; commit < 6; commit++) {
-    const rows = Array.from({ length: 300 }, () => {
-      const size = random.intBelow(random.chance(3) ? 40_000 : 200);
-      const value = random.chance(25) ? undefined : String(commit).repeat(size);
-      return [keyOf(random.intBelow(1000)), value] as const;
-    });
-    write(environment, rows);
-    for (const [key, value] of rows)
-      value === undefined ? model.delete(key) : model.set(key, value);
-  }
-  const sorted = [...model.keys()].sort();
-  const bound = fc.oneof(fc.nat(1100).map(keyOf), fc.constantFrom("", "5".repeat(3000)));
-  const limits = fc.oneof(fc.nat(3), fc.nat(700));
-  fc.assert(
-    fc.property(bound, fc.option(bound, { nil: undefined }), limits, (low, high, limit) => {
-      const keys = sorted.filter((key) => key >= low && (high === undefined || key < high));
-      const range = { from: bytesOf(low), to: high === undefined ? undefined : bytesOf(high) };
-      const rows = keys.map((key) => `${key}=${model.get(key)}`);
-      expect(rowsOf(environment.hold(), range.from, range.to).join() === rows.join()).toBe(true);
-      expect(textOf(environment.hold().get(TABLE, range.from))).toBe(model.get(low));
-      for (const isBackwards of [false, true]) {
-        const { count, next } = environment.hold().count(TABLE, { ...range, isBackwards }, limit);
-        expect(count).toBe(Math.min(limit, keys.length));
-        expect(textOf(next)).toBe((isBackwards ? keys.toReversed() : keys)[limit]);
-      }
-    }),
-  );
-});
+test.each([8, KEY_BYTES_MAX])(
+  "ranges agree with a sorted list (keys of %i bytes)",
+  async (keyBytes) => {
+    const random = new SeededRandom(keyBytes);
+    const environment = opened();
+    const model = new Map<string, string>();
+    const keyOf = (number: number): string =>
+      String(number).padEnd(number % 3 === 0 ? keyBytes : 1, number % 2 === 0 ? "\0" : "\xff");
+    for (let commit = 0; commit < 6; commit++) {
+      const rows = Array.from({ length: 300 }, () => {
+        const size = random.intBelow(random.chance(3) ? 40_000 : 200);
+        const value = random.chance(25) ? undefined : String(commit).repeat(size);
+        return [keyOf(random.intBelow(1000)), value] as const;
+      });
+      write(environment, rows);
+      for (const [key, value] of rows)
+        value === undefined ? model.delete(key) : model.set(key, value);
+    }
+    const sorted = [...model.keys()].sort();
+    const bound = fc.oneof(fc.nat(1100).map(keyOf), fc.constantFrom("", "5".repeat(3000)));
+    const limits = fc.oneof(fc.nat(3), fc.nat(700));
+    await fc.assert(
+      fc.property(bound, fc.option(bound, { nil: undefined }), limits, (low, high, limit) => {
+        const keys = sorted.filter((key) => key >= low && (high === undefined || key < high));
+        const range = { from: bytesOf(low), to: high === undefined ? undefined : bytesOf(high) };
+        const rows = keys.map((key) => `${key}=${model.get(key)}`);
+        expect(rowsOf(environment.hold(), range.from, range.to).join() === rows.join()).toBe(true);
+        expect(textOf(environment.hold().get(TABLE, range.from))).toBe(model.get(low));
+        for (const isBackwards of [false, true]) {
+          const { count, next } = environment.hold().count(TABLE, { ...range, isBackwards }, limit);
+          expect(count).toBe(Math.min(limit, keys.length));
+          expect(textOf(next)).toBe((isBackwards ? keys.toReversed() : keys)[limit]);
+        }
+      }),
+    );
+  },
+);
 
 test("a visitor may scan and look up while its own scan continues", () => {
   const environment = opened();
@@ -184,7 +187,7 @@ test("a count ends at a leaf when its time is over, and can be continued", () =>
   let nowMs = 0;
   const timer = new SliceTimer({ monotonicMs: () => (nowMs += READ_SLICE_MS) });
   const counts: number[] = [];
-  for (let from: Uint8Array | undefined = START; from !== undefined; ) {
+  for (let from: Uint8Array | undefined = START; from !== undefined;) {
     timer.start();
     const piece: CountedPiece = environment
       .hold()

@@ -33,7 +33,7 @@ export class PageSnapshotIntake {
 
   /** Takes the next bytes, however they are cut. */
   take(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       at +=
         this.#left > 0 ? this.#takePages(bytes.subarray(at)) : this.#takeHead(bytes.subarray(at));
     }

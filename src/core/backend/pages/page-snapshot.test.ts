@@ -55,7 +55,7 @@ function taken(bytes: Buffer, random: SeededRandom): string {
   const file = disk.open(join(directory, DATA_FILE), "create");
   try {
     const intake = new PageSnapshotIntake(file, createSha256);
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = at + 1 + random.intBelow(random.chance(50) ? 10 : 100_000);
       intake.take(bytes.subarray(at, end));
       at = end;

@@ -61,7 +61,7 @@ export class PageSnapshot {
 
   /** Reads on: fills `target`, which is not longer than the rest. */
   read(target: Uint8Array): void {
-    for (let filled = 0; filled < target.length; ) {
+    for (let filled = 0; filled < target.length;) {
       if (this.#head.length > 0) {
         const part = this.#head.subarray(0, target.length - filled);
         target.set(part, filled);

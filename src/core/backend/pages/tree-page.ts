@@ -206,7 +206,7 @@ export class TreePage {
   /** The first node from `low` on whose key is not below `key`; `count` if there is none. */
   search(key: Uint8Array, low: number): number {
     let first = low;
-    for (let high = this.count; first < high; ) {
+    for (let high = this.count; first < high;) {
       const middle = (first + high) >>> 1;
       if (this.#compare(middle, key) < 0) first = middle + 1;
       else high = middle;
@@ -227,7 +227,7 @@ export class TreePage {
     let { below, above } = bounds;
     // A branch's first key is meaningless, and each other one is a lower bound of its subtree.
     let low = isLeaf ? 0 : 1;
-    for (let high = this.count; low < high; ) {
+    for (let high = this.count; low < high;) {
       const middle = (low + high) >>> 1;
       const node = HEADER_BYTES + view.getUint16(HEADER_BYTES + 2 * middle, isLittle);
       const length = view.getUint16(node + NODE_KEY_SIZE, isLittle);

@@ -39,7 +39,7 @@ export function usedPages(source: PageSource, trees: readonly Tree[]): Uint8Arra
 
 /** The runs of used pages, ascending. */
 export function* runsOf(used: Uint8Array): Generator<PageRun> {
-  for (let first = used.indexOf(1); first >= 0; ) {
+  for (let first = used.indexOf(1); first >= 0;) {
     const end = used.indexOf(0, first);
     yield { first, count: (end < 0 ? used.length : end) - first };
     first = end < 0 ? -1 : used.indexOf(1, end);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { openMemoryBackend } from "../../backend/index.ts";
 import { MvccStore, type StoredEvent } from "../index.ts";
@@ -98,8 +98,8 @@ const action = fc.oneof(
 );
 
 describe("the watch engine on the MVCC store", () => {
-  it("delivers byte for byte what it delivers on the naive store", () => {
-    fc.assert(
+  it("delivers byte for byte what it delivers on the naive store", async () => {
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 50 }), (actions) => {
         const naive = new NaiveStore();
         const real = new MvccStore(openMemoryBackend());
@@ -115,7 +115,7 @@ describe("the watch engine on the MVCC store", () => {
             naive.compact(revision);
             expect(real.compact(revision)).toBe("ok");
             // Rows may stay until a commit, which never happens here; reads do not see them.
-            for (let step = { done: false, waits: false }; !step.done && !step.waits; ) {
+            for (let step = { done: false, waits: false }; !step.done && !step.waits;) {
               step = real.compactStep({ maxOperations: 3 });
             }
           } else {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DEFAULT_WATCH_LIMITS, type HubStream, type WatchDelivery, WatchHub } from "./index.ts";
 import { type NaiveOperation, NaiveStore } from "./testing/naive-store.ts";
@@ -280,8 +280,8 @@ class World {
 }
 
 describe("the watch engine under any sequence of events", () => {
-  it("gives every watcher exactly its events, in order and once, or a compaction cancel", () => {
-    fc.assert(
+  it("gives every watcher exactly its events, in order and once, or a compaction cancel", async () => {
+    await fc.assert(
       fc.property(fc.array(action, { minLength: 5, maxLength: 80 }), (actions) => {
         const world = new World();
         for (const next of actions) world.run(next);

@@ -83,7 +83,7 @@ export class WatcherGroup {
   #dropKey(key: Uint8Array): void {
     const hash = this.#hash(key);
     let kept: KeyEntry | undefined;
-    for (let entry = this.#keys.get(hash); entry !== undefined; ) {
+    for (let entry = this.#keys.get(hash); entry !== undefined;) {
       const { next } = entry;
       if (!equalBytes(entry.key, key)) {
         entry.next = kept;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { describeTrackedConfig, formatConfChanges } from "../describe.ts";
 import { parseConfChanges } from "../testing/parse-conf-changes.ts";
@@ -49,8 +49,8 @@ function describeState({ config, progress }: TrackedState): string[] {
 }
 
 describe("two routes to one configuration", () => {
-  it("changes one by one, or through a joint configuration", () => {
-    fc.assert(
+  it("changes one by one, or through a joint configuration", async () => {
+    await fc.assert(
       fc.property(setup, changes, (initial, list) => {
         const start = must(
           changeSimply({ ...START, state: EMPTY }, [{ type: ConfChangeType.addNode, nodeId: 1n }]),
@@ -78,8 +78,8 @@ describe("two routes to one configuration", () => {
     );
   });
 
-  it("changed, or restored from its stored form, joint or not", () => {
-    fc.assert(
+  it("changed, or restored from its stored form, joint or not", async () => {
+    await fc.assert(
       fc.property(setup, changes, fc.boolean(), fc.boolean(), (initial, list, joint, auto) => {
         const from = build(initial);
         const result = joint
@@ -97,8 +97,8 @@ describe("two routes to one configuration", () => {
   });
 });
 
-it("changes nothing in the state that it starts from", () => {
-  fc.assert(
+it("changes nothing in the state that it starts from", async () => {
+  await fc.assert(
     fc.property(setup, changes, (initial, list) => {
       const from = build(initial);
       const before = describeState(from);
@@ -127,8 +127,8 @@ it("chooses the way by transition and number of changes", () => {
   expect(apply(2, [])).toBe("voters=(1)&&(1)");
 });
 
-it("reads the short form of changes that it writes", () => {
-  fc.assert(
+it("reads the short form of changes that it writes", async () => {
+  await fc.assert(
     fc.property(changes, (list) => {
       expect(parseConfChanges(formatConfChanges(list))).toEqual(list);
     }),

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { JointConfig } from "./joint.ts";
 import { EMPTY_MAJORITY, MajorityConfig, type VoteResult } from "./majority.ts";
@@ -32,8 +32,8 @@ function slowVote(ids: readonly bigint[], voteOf: (id: bigint) => boolean | unde
 }
 
 describe("a majority", () => {
-  it("commits what more than half have", () => {
-    fc.assert(
+  it("commits what more than half have", async () => {
+    await fc.assert(
       fc.property(voters, acks, (ids, acked) => {
         const config = new MajorityConfig(ids);
         expect(config.committedIndex(lookup(acked))).toBe(slowCommitted(ids, lookup(acked)));
@@ -41,8 +41,8 @@ describe("a majority", () => {
     );
   });
 
-  it("decides a vote as soon as the missing ones cannot change it", () => {
-    fc.assert(
+  it("decides a vote as soon as the missing ones cannot change it", async () => {
+    await fc.assert(
       fc.property(voters, votes, (ids, cast) => {
         const config = new MajorityConfig(ids);
         expect(config.voteResult(lookup(cast))).toBe(slowVote(ids, lookup(cast)));
@@ -52,8 +52,8 @@ describe("a majority", () => {
 });
 
 describe("two majorities", () => {
-  it("commit what both commit, in whatever order they stand", () => {
-    fc.assert(
+  it("commit what both commit, in whatever order they stand", async () => {
+    await fc.assert(
       fc.property(voters, voters, acks, (a, b, acked) => {
         const [first, second] = [new MajorityConfig(a), new MajorityConfig(b)];
         const slow = Math.min(slowCommitted(a, lookup(acked)), slowCommitted(b, lookup(acked)));
@@ -63,8 +63,8 @@ describe("two majorities", () => {
     );
   });
 
-  it("win a vote when both do, and lose it when one does", () => {
-    fc.assert(
+  it("win a vote when both do, and lose it when one does", async () => {
+    await fc.assert(
       fc.property(voters, voters, votes, (a, b, cast) => {
         const joint = new JointConfig(new MajorityConfig(a), new MajorityConfig(b));
         const results = [slowVote(a, lookup(cast)), slowVote(b, lookup(cast))];
@@ -78,8 +78,8 @@ describe("two majorities", () => {
     );
   });
 
-  it("are one when the second is empty or the same", () => {
-    fc.assert(
+  it("are one when the second is empty or the same", async () => {
+    await fc.assert(
       fc.property(voters, acks, (ids, acked) => {
         const half = new MajorityConfig(ids);
         const alone = half.committedIndex(lookup(acked));

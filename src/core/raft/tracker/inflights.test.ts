@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Inflights } from "./inflights.ts";
 
@@ -11,8 +11,8 @@ const step = fc.oneof(
 );
 
 describe("the window of messages under way", () => {
-  it("counts like a plain list, within both limits", () => {
-    fc.assert(
+  it("counts like a plain list, within both limits", async () => {
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 400 }),
         fc.integer({ min: 1, max: 150 }),

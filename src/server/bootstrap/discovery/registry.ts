@@ -59,7 +59,7 @@ export async function registryMembers(
       const fields = { ...about, memberKey: key, memberInfo: own.info };
       logger.log("info", CALLER, "register member itself successfully", fields);
     }
-    for (let told = -1; ; ) {
+    for (let told = -1; ;) {
       const found = (await read(members, endOf(members))).slice(0, size);
       if (found.length === size) {
         // Others may have registered at the same time: the first ones belong to the cluster.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { splitFields } from "./watch-fragment.ts";
 
@@ -24,9 +24,9 @@ describe("splitFields", () => {
     expect(sizesOf(splitFields(fieldsOf(10, 500, 10), 10, 90))).toEqual([[10], [500], [10]]);
   });
 
-  it("keeps all fields in order, in pieces below the limit that could not take one more", () => {
+  it("keeps all fields in order, in pieces below the limit that could not take one more", async () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 120 }), { minLength: 1, maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.integer({ min: 20, max: 200 }), (list, limit) => {
         const base = 15;
         const fields = fieldsOf(...list);

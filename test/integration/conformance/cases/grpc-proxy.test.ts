@@ -75,7 +75,7 @@ describeCases("the gRPC proxy", () => {
     for (const stream of streams) expect(await stream.create("a")).toMatchObject({ created: true });
     const wanted: string[] = [];
     // The proxy merges them as events arrive.
-    for (const untilMs = Date.now() + GATHER_MS_MAX; Date.now() < untilMs; ) {
+    for (const untilMs = Date.now() + GATHER_MS_MAX; Date.now() < untilMs;) {
       const { header } = await calls.put("a", "v");
       wanted.push(`PUT a=v@${header?.revision}`);
       for (const stream of streams) expect(await stream.events(1)).toEqual(wanted.slice(-1));

@@ -145,7 +145,7 @@ describeLongCases("members that come and go", () => {
     const url = await freeUrl();
     const ids: (bigint | undefined)[] = [];
     const secondOf = (): number => Math.floor(Date.now() / 1000);
-    for (let added = 0; ids.length < 2; ) {
+    for (let added = 0; ids.length < 2;) {
       // The ID is computed from the second, as the server reads it at some time during the call.
       await expect.poll(secondOf).toBeGreaterThan(added);
       const { member } = await add(url, true);

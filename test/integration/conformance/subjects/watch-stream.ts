@@ -73,7 +73,7 @@ export class WatchStream {
    * catches up. Returns the answer; nothing else may have arrived before it.
    */
   async progress(): Promise<WatchResponse> {
-    for (const deadline = Date.now() + answerWaitMs; ; ) {
+    for (const deadline = Date.now() + answerWaitMs; ;) {
       this.send({ progressRequest: {} });
       const answered = await this.#arrivalWithin(progressWaitMs);
       if (answered) return this.next();
