@@ -25,7 +25,7 @@ jobs:
         with: { fetch-depth: 0 }
       # Only for npm: `npm ci` installs the Node that the project runs on.
       - uses: actions/setup-node@v4
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - uses: actions/setup-go@v5
         with:
           go-version-file: test/interop/go/go.mod
@@ -57,7 +57,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - uses: actions/setup-go@v5
         with:
           go-version-file: test/interop/go/go.mod

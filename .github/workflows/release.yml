@@ -21,7 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       # qemu runs apt-get in the image for arm64. The runner has helm.
       - run: sudo apt-get update && sudo apt-get install --yes buildah qemu-user-static tmux
       - run: npm ci

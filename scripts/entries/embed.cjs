@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// `require("etcdx/embed")` where ES modules cannot be required: in Jest, and before Node 22.12.
+// `require("etcdx/embed")` where ES modules cannot be required, as in Jest.
 // The server is loaded by Node's own loader, outside Jest's sandbox, so that fake timers and module
 // mocks of a test do not reach it.
 const { join } = require("node:path");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Loaded before anything else of the library, which would fail later and less clearly.
-if (Number.parseInt(process.versions.node, 10) < 22) {
-  throw new Error(`etcdx needs Node 22 or newer, and this is Node ${process.versions.node}`);
+// Bun reports a version of Node that says little about what it can run.
+if (process.versions.bun === undefined && Number.parseInt(process.versions.node, 10) < 26) {
+  throw new Error(`etcdx needs Node 26 or newer, and this is Node ${process.versions.node}`);
 }

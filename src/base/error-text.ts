@@ -2,7 +2,7 @@
 
 /** Also for errors of another realm: under Jest, those of Node's modules are no `instanceof Error`. */
 export function isError(thrown: unknown): thrown is Error {
-  return thrown instanceof Error || Object.prototype.toString.call(thrown) === "[object Error]";
+  return thrown instanceof Error || Error.isError(thrown);
 }
 
 /** A thrown value as an error. */

@@ -51,7 +51,7 @@ function moduleBytes(code: readonly number[]): Uint8Array<ArrayBuffer> {
   ]);
 }
 
-/** The part of the WebAssembly API used here; neither `es2024` nor Node's types declare it. */
+/** The part of the WebAssembly API used here; neither `es2025` nor Node's types declare it. */
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object;
   readonly Instance: new (module: object) => { readonly exports: Record<string, unknown> };

@@ -32,7 +32,6 @@ const CALLS_MAX = 2 ** 29;
 const NEW_SOCKETS = "net.client.socket";
 /** One for all captures: a dial that starts within another one belongs only to the inner one. */
 const scope = new AsyncLocalStorage<object>();
-const captures = new Set<object>();
 
 /**
  * Runs `work`, and reports the client sockets that it opens, also asynchronously, until the
@@ -43,14 +42,8 @@ function captureSockets(work: () => void, onSocket: (socket: Socket) => void): (
     if (scope.getStore() === listener) onSocket((message as { socket: Socket }).socket);
   };
   subscribe(NEW_SOCKETS, listener);
-  captures.add(listener);
   scope.run(listener, work);
-  return () => {
-    unsubscribe(NEW_SOCKETS, listener);
-    captures.delete(listener);
-    // Before Node 24, an enabled storage slows down every promise of the process.
-    if (captures.size === 0) scope.disable();
-  };
+  return () => unsubscribe(NEW_SOCKETS, listener);
 }
 
 /** Settings of `@grpc/grpc-js`. They apply to the channel of each endpoint. */

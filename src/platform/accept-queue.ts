@@ -26,7 +26,7 @@ function bindAccept(): (listener: number) => number {
 
 /**
  * Accepts one more connection without waiting, and returns its descriptor. Undefined if none is queued,
- * after an error, and without Linux or Node 26: Node then tries in the next iteration.
+ * after an error, and without Linux or `node:ffi`: Node then tries in the next iteration.
  */
 export function acceptQueued(server: Server): number | undefined {
   accept ??= bindAccept();

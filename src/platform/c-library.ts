@@ -2,7 +2,10 @@
 
 import { withoutWarnings } from "../base/without-warnings.ts";
 
-/** Calls C functions; undefined before Node 26. `dlopen(null, …)` opens the C library, whatever its name. */
+/**
+ * Calls C functions. The module is experimental: undefined before Node 26.9, and with
+ * `--no-experimental-ffi`. `dlopen(null, …)` opens the C library, whatever its name.
+ */
 export function foreignFunctions(): typeof import("node:ffi") | undefined {
-  return withoutWarnings(() => process.getBuiltinModule?.("node:ffi"));
+  return withoutWarnings(() => process.getBuiltinModule("node:ffi"));
 }

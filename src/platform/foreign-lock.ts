@@ -138,7 +138,7 @@ const WRITE_LOCK = Uint16Array.from({ length: 16 }, (_, at) => (at === 0 ? 1 : 0
 let fcntl: ((descriptor: number, command: number, lock: Uint16Array) => unknown) | undefined;
 
 /**
- * Takes etcd's kind of lock on a file, until the descriptor is closed. Does nothing before Node 26, or
+ * Takes etcd's kind of lock on a file, until the descriptor is closed. Does nothing without `node:ffi`, or
  * if the file system has no such locks: the lock of the data directory still excludes etcdx there.
  */
 export function lockAsEtcd(descriptor: number): void {

@@ -33,8 +33,7 @@ export function s3Agents(endpoint: string | undefined) {
 /** Node's own CAs, which include `NODE_EXTRA_CA_CERTS`, the system's, and `AWS_CA_BUNDLE`. */
 export function authorities(): (string | Buffer)[] {
   const bundle = unlessUnreadable(() => readFileSync(process.env["AWS_CA_BUNDLE"] ?? ""));
-  const own = tls.getCACertificates?.("default") ?? tls.rootCertificates;
-  return [...own, ...unlessUnreadable(systemAuthorities), ...bundle];
+  return [...tls.getCACertificates("default"), ...unlessUnreadable(systemAuthorities), ...bundle];
 }
 
 /** A variable may be meant for other programs, and must not stop the uploads to a trusted server. */

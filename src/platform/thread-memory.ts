@@ -41,7 +41,7 @@ export function trackWorkers(): void {
 
 /**
  * Updates `workerMemory`. A worker answers when it next runs JavaScript, so never while it waits for
- * a disk that hangs; that delays no other. Node before 22.20 reports nothing.
+ * a disk that hangs; that delays no other.
  */
 export async function sampleWorkers(): Promise<void> {
   const ask = async (worker: Worker, name: string, sample: Sample): Promise<void> => {
@@ -54,8 +54,7 @@ export async function sampleWorkers(): Promise<void> {
   const answers: Promise<void>[] = [];
   for (const [worker, sample] of workers) {
     const { threadName } = worker;
-    if (typeof threadName === "string" && !sample.isAsked)
-      answers.push(ask(worker, threadName, sample));
+    if (threadName !== null && !sample.isAsked) answers.push(ask(worker, threadName, sample));
   }
   await Promise.all(answers);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Node has no datagrams over unix sockets. Node 26 and later can call the C library, which does.
+// Node has no datagrams over unix sockets. The C library has them.
 
 import { foreignFunctions } from "./c-library.ts";
 

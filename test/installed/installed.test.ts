@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The package as a user gets it: packed, installed into an empty folder that is then read-only, and
-// run by an ordinary user on every supported Node. Only a CI step runs this: it needs the registry,
+// run by an ordinary user on old and new releases of Node 26. Only a CI step runs this: it needs the registry,
 // and packing rebuilds `dist`.
 
 import { execFile, execFileSync, spawnSync } from "node:child_process";
@@ -44,8 +44,8 @@ const asUser = isRoot
   ? ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups", "env", "HOME=/nowhere"]
   : [];
 const machine = process.arch === "x64" ? "amd64" : process.arch;
-/** The oldest and the newest of each major. */
-const versions = ["22.0.0", "22", "24.0.0", "24", "26.0.0", "26"];
+/** The oldest release, the first with `node:ffi`, and the newest. */
+const versions = ["26.0.0", "26.9.0", "26"];
 
 /** With TLS, since Node's versions differ most there. */
 const program = `
@@ -162,7 +162,7 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
         'import { Etcd } from "etcdx";\nnew Etcd().close();',
       );
       for (const name of ["main.mjs", "main.ts"]) writeFileSync(join(folder, name), program);
-      writeFileSync(join(folder, "page.ts"), pageProgram("localhost:2379", "ts").text);
+      writeFileSync(join(folder, "page.ts"), pageProgram("localhost:2379").text);
       chmodSync(folder, 0o555);
       execFileSync("chmod", ["-R", "a+rX,a-w", folder]);
     });
@@ -209,10 +209,8 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
     });
 
     test.each(versions)("does on Node %s what the manual shows", async (version) => {
-      // Node 22 does not know `await using`.
-      const kind = version.startsWith("22") ? "js" : "ts";
       const server = await startEtcd();
-      const { text, prints } = pageProgram(server.clientUrls[0] ?? "", kind);
+      const { text, prints } = pageProgram(server.clientUrls[0] ?? "");
       const place = userDir();
       symlinkSync(join(folder, "node_modules"), join(place, "node_modules"));
       writeFileSync(join(place, "page.mjs"), text);
@@ -225,7 +223,7 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
     const tool = (name: string): string => join(folder, "tools/node_modules/.bin", name);
 
     test.each([
-      ["22", "default.test.js", []],
+      ["26.0.0", "default.test.js", []],
       ["26", "default.test.js", []],
       ["26", "modules.test.mjs", ["--experimental-vm-modules"]],
     ])("runs in Jest on Node %s: %s", (version, file, flags) => {
@@ -248,10 +246,10 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
       expect(status, `${stdout}${stderr}`).toBe(0);
     });
 
-    test.each(["client", "embed"])("says on Node 20 that etcdx/%s needs a newer one", (name) => {
+    test.each(["client", "embed"])("says on Node 24 that etcdx/%s needs a newer one", (name) => {
       for (const load of ["import", "require"]) {
-        const run = spawnSync(nodeOf("20"), ["-e", `${load}("etcdx/${name}")`], { cwd: folder });
-        expect(String(run.stderr)).toContain("etcdx needs Node 22 or newer, and this is Node 20.");
+        const run = spawnSync(nodeOf("24"), ["-e", `${load}("etcdx/${name}")`], { cwd: folder });
+        expect(String(run.stderr)).toContain("etcdx needs Node 26 or newer, and this is Node 24.");
       }
     });
 

@@ -43,7 +43,7 @@ export function compilePatterns(patterns: readonly string[], options: PatternOpt
   const sources = patterns
     .flatMap((pattern) => pattern.split("\n"))
     .map((pattern) => {
-      if (options.isFixed) return pattern.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+      if (options.isFixed) return RegExp.escape(pattern);
       const { source } = compile(translated(pattern, 0), flags);
       const joined = translated(pattern, groups);
       groups += (compile(`${source}|`, "u").exec("")?.length ?? 1) - 1;

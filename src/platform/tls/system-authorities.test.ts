@@ -2,8 +2,7 @@
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import tls from "node:tls";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { TestAuthority } from "../../../test/support/harness/certificates.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { authoritiesIn, clientAuthorities, systemAuthorities } from "./system-authorities.ts";
@@ -28,16 +27,4 @@ test("directories add authorities for both sides, and Node's variable only for c
   const namesIn = (file: Buffer = Buffer.of()) => authoritiesIn(file).map(({ subject }) => subject);
   expect(namesIn(systemAuthorities(environment))).toEqual(["CN=listed", "CN=file"]);
   expect(namesIn(clientAuthorities(environment))).toEqual(["CN=extra", "CN=listed", "CN=file"]);
-});
-
-test("a Node that cannot read the keychain uses the system's file", () => {
-  const file = systemAuthorities({});
-  const { getCACertificates } = tls;
-  onTestFinished(() => {
-    Object.assign(tls, { getCACertificates });
-    vi.restoreAllMocks();
-  });
-  Object.assign(tls, { getCACertificates: undefined });
-  vi.spyOn(process, "platform", "get").mockReturnValue("darwin");
-  expect(systemAuthorities({})?.toString()).toBe(file?.toString());
 });

@@ -76,11 +76,8 @@ function mainAuthorities(environment: Environment): Buffer | undefined {
   if (named !== undefined && named !== "") return readFileSync(named);
   const path = PLACES.find((place) => existsSync(place));
   const file = path === undefined ? undefined : readFileSync(path);
-  // Node reads the macOS keychain and the Windows store from version 22.15 on.
-  // The bundle's `tls` has every name of the Node that built it, so `in` cannot tell.
-  const hasStore = ["darwin", "win32"].includes(process.platform);
-  if (!hasStore || typeof tls.getCACertificates !== "function") return file;
-  // It omits the keychain's built-in roots, and Windows downloads its roots only on demand.
+  if (!["darwin", "win32"].includes(process.platform)) return file;
+  // Node omits the built-in roots of the macOS keychain, and Windows downloads its roots only on demand.
   const roots = file === undefined ? tls.rootCertificates : [file.toString()];
   return Buffer.from([...roots, ...tls.getCACertificates("system")].join("\n"));
 }

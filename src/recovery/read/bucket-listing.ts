@@ -20,7 +20,7 @@ const BLOCKS_MAX = 256;
 const BACKUPS_IN_FLIGHT = 8;
 const DELETES_IN_FLIGHT = 8;
 
-/** In a command, the SDK is an ES module next to CommonJS, which early versions of Node 22 cannot require. */
+/** The SDK is large, and only a bucket needs it. */
 const s3 = () => import("../../platform/s3.ts");
 
 /** The files of a bucket, whether `--backup-to` or `--backup-command` has uploaded them. */

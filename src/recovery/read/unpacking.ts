@@ -3,7 +3,7 @@
 // Snapshots as platforms save them: k3s in zip, Gardener with gzip, Talos with zstd inside age.
 
 import { pipeline, Readable } from "node:stream";
-import * as zlib from "node:zlib";
+import { crc32, createGunzip, createZstdDecompress } from "node:zlib";
 import type { DiskFile } from "../../base/contracts/disk.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 
@@ -22,11 +22,8 @@ export async function unpacked(
   file: DiskFile,
 ): Promise<AsyncIterable<Uint8Array>> {
   if (format === "zip") return zipEntry(file);
-  if (format === "zstd" && zlib.createZstdDecompress === undefined)
-    throw new OperatingError("zstd needs Node 22.15 or later; unpack the file with unzstd first");
   const options = { chunkSize: CHUNK_BYTES };
-  const decoder =
-    format === "gzip" ? zlib.createGunzip(options) : zlib.createZstdDecompress(options);
+  const decoder = format === "gzip" ? createGunzip(options) : createZstdDecompress(options);
   // The reader of the result gets each error.
   return pipeline(chunksOf(file), decoder, () => {});
 }
@@ -54,7 +51,7 @@ async function zipEntry(file: DiskFile): Promise<AsyncIterable<Uint8Array>> {
 async function* checked(chunks: AsyncIterable<Uint8Array>, expected: number) {
   let crc = 0;
   for await (const chunk of chunks) {
-    crc = zlib.crc32(chunk, crc);
+    crc = crc32(chunk, crc);
     yield chunk;
   }
   if (crc !== expected) throw new OperatingError("it does not match its checksum");

@@ -29,16 +29,12 @@ const PROCESSORS_MIN = 4;
 /** As many keep the main thread busy. */
 const THREADS_MAX = 8;
 
-/** Node 22 can share a port only from this minor version on; other systems than Linux cannot. */
-const SHARING_MINOR = 12;
-
 /** How many threads there will be for clients; below 0, as many as make sense on this machine. */
 export function clientThreadCount(asked: number, processors: number): number {
   const fitting = Math.min(Math.floor(processors / 2), THREADS_MAX);
   const count = asked >= 0 ? asked : processors < PROCESSORS_MIN ? 0 : fitting;
-  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-  const canShare = process.platform === "linux" && (major > 22 || minor >= SHARING_MINOR);
-  return canShare ? count : Math.min(count, 1);
+  // Only on Linux can threads share a port.
+  return process.platform === "linux" ? count : Math.min(count, 1);
 }
 
 /** What the threads pass requests on to. */

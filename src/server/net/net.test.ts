@@ -48,7 +48,7 @@ describe("a listener", () => {
   test("accepts many queued connections in one iteration, and waits for all at a stop", async ({
     skip,
   }) => {
-    skip(process.platform !== "linux" || !foreignFunctions(), "it needs Linux and Node 26");
+    skip(process.platform !== "linux" || !foreignFunctions(), "it needs Linux and node:ffi");
     const sockets: Socket[] = [];
     const first = Promise.withResolvers<void>();
     const listener = await open("http://127.0.0.1:0", (socket) => {

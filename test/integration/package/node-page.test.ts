@@ -31,7 +31,7 @@ async function runPage(command: ServerCommand | undefined): Promise<void> {
   if (command === undefined) throw new Error("not built: node scripts/build.ts");
   const server = await ServerProcess.start(command, {});
   try {
-    const { text, prints } = pageProgram(`127.0.0.1:${server.ports.client}`, "ts");
+    const { text, prints } = pageProgram(`127.0.0.1:${server.ports.client}`);
     expect(await run(text)).toEqual({ stdout: prints, stderr: "" });
   } finally {
     await server.dispose();

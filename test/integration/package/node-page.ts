@@ -9,12 +9,9 @@ export interface PageProgram {
   readonly prints: string;
 }
 
-/**
- * Plain JavaScript; with `ts`, also the examples that need TypeScript, or Node 24.
- * @param endpoint stands in for localhost:2379
- */
-export function pageProgram(endpoint: string, kind: "js" | "ts" = "js"): PageProgram {
-  const lines = blocks("docs/node.md", kind === "js" ? "js" : "js|ts");
+/** @param endpoint stands in for localhost:2379 */
+export function pageProgram(endpoint: string): PageProgram {
+  const lines = blocks("docs/node.md", "js");
   const prints = [...lines.matchAll(/console\.log\(.*\/\/ (.*)$/gm)].map(([, line]) => `${line}\n`);
   return { text: lines.replaceAll("localhost:2379", endpoint), prints: prints.join("") };
 }

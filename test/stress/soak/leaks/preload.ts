@@ -92,7 +92,7 @@ function threadUsage(): ThreadUsage {
 function openMallocBytes(): () => number {
   const definitions = { mallinfo2: { arguments: ["pointer"], return: "pointer" } } as const;
   const c = foreignFunctions()?.dlopen(null, definitions).functions;
-  if (c === undefined) throw new Error("the leak test needs Node 26");
+  if (c === undefined) throw new Error("the leak test needs node:ffi");
   const info = Buffer.alloc(80);
   const [mappedOffset, usedOffset] = [32, 56];
   return () => {
