@@ -354,6 +354,13 @@ const hasReference = orLeftOut(
   existsSync(reference),
   "genuine etcd is not built: npm run interop:build",
 );
+/** We name a key as etcd's releases do. Built with Go 1.27, etcd omits the structs, and adds a list's index. */
+const withoutStructs = (reason: string | undefined) =>
+  reason?.replace(
+    / into (?:Go struct field )?(?:\w+\.(?:Config|configJSON))?(\S+?)(?:\.\d+)? of /,
+    " into $1 of ",
+  );
+
 describe.runIf(hasReference)("the genuine etcd", () => {
   test.each(named)("refuses %s with the same code and reason", (_, given) => {
     const directory = tempDir();
@@ -364,6 +371,7 @@ describe.runIf(hasReference)("the genuine etcd", () => {
       encoding: "utf8",
       timeout: 60_000,
     });
-    expect([ended.status, findReason(ended.stderr)]).toEqual([given.code, given.reason]);
+    const reason = withoutStructs(findReason(ended.stderr));
+    expect([ended.status, reason]).toEqual([given.code, withoutStructs(given.reason)]);
   });
 });
