@@ -11,10 +11,15 @@ export const PASSWORD_BYTES_MAX = 72;
  */
 export function hashPassword(password: string, cost: number): Uint8Array | undefined {
   if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) return undefined;
-  return Buffer.from(hashSync(password, { cost, version: "2a" }));
+  // The library uses the identifier of a later version of the same algorithm.
+  return Buffer.from(hashSync(password, cost).replace(/^\$2[a-z]\$/, "$$2a$$"));
 }
 
 /** Whether a stored hash matches the password; false for an invalid hash. */
 export function isPassword(password: string, hash: Uint8Array): boolean {
-  return verifySync(password, hash);
+  try {
+    return verifySync(password, Buffer.from(hash));
+  } catch {
+    return false;
+  }
 }
