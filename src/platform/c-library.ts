@@ -3,7 +3,7 @@
 import { withoutWarnings } from "../base/without-warnings.ts";
 
 /**
- * Calls C functions. The module is experimental: undefined before Node 26.9, and with
+ * Calls C functions. The module is experimental: undefined with
  * `--no-experimental-ffi`. `dlopen(null, …)` opens the C library, whatever its name.
  */
 export function foreignFunctions(): typeof import("node:ffi") | undefined {

@@ -45,7 +45,7 @@ const asUser = isRoot
   : [];
 const machine = process.arch === "x64" ? "amd64" : process.arch;
 /** The oldest release, the first with `node:ffi`, and the newest. */
-const versions = ["26.0.0", "26.9.0", "26"];
+const versions = ["26.9.0", "26"];
 
 /** With TLS, since Node's versions differ most there. */
 const program = `
@@ -223,7 +223,7 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
     const tool = (name: string): string => join(folder, "tools/node_modules/.bin", name);
 
     test.each([
-      ["26.0.0", "default.test.js", []],
+      ["26.9.0", "default.test.js", []],
       ["26", "default.test.js", []],
       ["26", "modules.test.mjs", ["--experimental-vm-modules"]],
     ])("runs in Jest on Node %s: %s", (version, file, flags) => {
@@ -249,7 +249,9 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
     test.each(["client", "embed"])("says on Node 24 that etcdx/%s needs a newer one", (name) => {
       for (const load of ["import", "require"]) {
         const run = spawnSync(nodeOf("24"), ["-e", `${load}("etcdx/${name}")`], { cwd: folder });
-        expect(String(run.stderr)).toContain("etcdx needs Node 26 or newer, and this is Node 24.");
+        expect(String(run.stderr)).toContain(
+          "etcdx needs Node 26.9 or newer, and this is Node 24.",
+        );
       }
     });
 

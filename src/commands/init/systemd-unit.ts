@@ -8,7 +8,7 @@ After=network-online.target
 
 [Service]
 Type=notify
-# Before Node 26.9, the member reports its state through a child process, systemd-notify.
+# Without node:ffi, the member reports its state through a child process, systemd-notify.
 NotifyAccess=all
 User=etcdx
 StateDirectory=etcdx
