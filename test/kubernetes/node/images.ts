@@ -60,6 +60,7 @@ export function createCommonLayers(): Promise<unknown> {
     printf 'root:x:0:0::/:/bin/sh\\netcd:x:2379:2379::/:/bin/sh\\n' >etc/passwd
     cp $(type -P ${BASE_PROGRAMS}) usr/bin/
     cp --parents $(ldd usr/bin/* '${process.execPath}' | grep -o '\\s/\\S*' | sort -u) .
+    cp /etc/ld.so.cache etc/ # for libraries outside the standard directories
     cp --parents $(ldconfig -p | grep -oE '/\\S*/lib(rt|resolv)\\.so\\.[0-9]') .`;
   const runtime = `mkdir -p usr/local/bin opt/etcdx && cp '${process.execPath}' usr/local/bin/node
     target=$PWD/opt/etcdx && cd '${ROOT}'
