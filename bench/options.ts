@@ -94,7 +94,7 @@ const FIXED_IN_DOCS = [
 /** The parts that may publish with such an option nevertheless. */
 const FREE_IN_DOCS: Readonly<Record<string, readonly (string | undefined)[]>> = {
   only: ["faults", "scenarios", "large"],
-  against: ["builds", "large", "day", "workloads"],
+  against: ["builds", "large", "day", "workloads", "scenarios"],
 };
 
 export interface Options {
@@ -200,7 +200,8 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   if (against.length > 1 && (part === "faults" || part === "pairs")) {
     throw new Error(`${part} have one reference: give --against once`);
   }
-  if (values["update-docs"] && (part === "day" || part === "workloads") && against[0] !== "etcd") {
+  const publishesFirst = part === "day" || part === "workloads" || part === "scenarios";
+  if (values["update-docs"] && publishesFirst && against[0] !== "etcd") {
     throw new Error(
       `${part} --update-docs publishes its first reference: begin --against with etcd`,
     );

@@ -3,7 +3,14 @@
 
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import type { Options } from "../options.ts";
-import { caption, comparisonTable, type Figure, violations } from "../report.ts";
+import {
+  among,
+  type Comparison,
+  caption,
+  comparisonTable,
+  type Figure,
+  violations,
+} from "../report.ts";
 import { isEtcdx } from "../servers.ts";
 import { newDirectory, repeatStarts, reportFailure } from "../starts.ts";
 import { balancedOrder, sum } from "../statistics.ts";
@@ -81,7 +88,13 @@ async function runScenario(scenario: Scenario, options: Options): Promise<string
     const own = comparison.starts.flatMap(([subject = []]) => subject);
     for (const text of violations(own)) reportFailure(scenario.name, text);
   }
-  return `${caption(scenario.text.replace(/\.$/, ""), comparison)}\n\n${comparisonTable(comparison)}`;
+  const textOf = (shown: Comparison) =>
+    `${caption(scenario.text.replace(/\.$/, ""), shown)}\n\n${comparisonTable(shown)}`;
+  const published = among(comparison, (at) => at < 2);
+  if (!options.updatesDocs || commands.length <= 2) return textOf(comparison);
+  // Further references, such as the last release, are only printed.
+  console.log(`\n${textOf(comparison)}`);
+  return textOf(published);
 }
 
 export async function runScenarios(names: readonly string[], given: Options): Promise<string> {
