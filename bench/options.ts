@@ -35,7 +35,7 @@ Without PART, the first three run.
                  pairs: only with those, not also with the defaults
   --starts N     how often new servers are measured; a ratio needs 3 (4; curve and distant 3; day and most scenarios 1).
                  faults: the runs of each row, whose medians count (1)
-  --duration N   steady: seconds of each start, a multiple of 10 (120; curve 90, or 300 up to 400 nodes; day 1200; builds 30; distant 10)
+  --duration N   steady: seconds of each start, a multiple of 10 (120; curve 90, or 270 up to 400 nodes; day 1200; builds 30; distant 10)
   --nodes N      steady: the size of the load (what takes about 60 % of the CPUs; day 100; distant 200)
   --loads a,b    curve: the sizes of the load, in nodes (100,1000,5000)
   --rounds N     workloads: rounds in each start, after as many for warm-up (6); pairs: seeds

@@ -13,7 +13,7 @@ import { Plane, WINDOW_SECONDS, type Window } from "./steady-plane.ts";
 const MINUTE_SECONDS = 60;
 const DURATION_SECONDS = 120;
 /** A run of at least this length is judged from its fifth minute on. */
-export const LONG_RUN_SECONDS = 300;
+export const LONG_RUN_SECONDS = 270;
 const MEMORY_SAMPLE_MS = 1000;
 /** For one to four clusters, the nodes per CPU with which they use about 60 % of the machine. */
 const NODES_PER_CPU = [500, 200, 100, 50];
