@@ -19,7 +19,7 @@ import {
 } from "./pages.ts";
 import { NOT_KNOWN } from "./report.ts";
 import { scenarioSections } from "./scenarios/main.ts";
-import { STEADY_ROWS } from "./steady-state.ts";
+import { FIRST_MINUTE, STEADY_ROWS } from "./steady-state.ts";
 import { VERSION_PATTERN } from "./version.ts";
 
 const SAME = "about the same";
@@ -56,6 +56,7 @@ const FAULTS = [
 const STEADY = [
   [
     ["CPU time of all members", STEADY_ROWS.cpu, "millicores"],
+    ["the same in their first minute", FIRST_MINUTE + STEADY_ROWS.cpu, "millicores"],
     ["a slow write (p99)", STEADY_ROWS.writeP99, "ms"],
     ["memory of a member", STEADY_ROWS.memory, "MiB"],
   ],

@@ -19,7 +19,7 @@ const MEMORY_SAMPLE_MS = 1000;
 const NODES_PER_CPU = [500, 200, 100, 50];
 const SETUP_SECONDS_PER_CLUSTER = 3;
 
-const FIRST_MINUTE = "first minute: ";
+export const FIRST_MINUTE = "first minute: ";
 export const STEADY_ROWS = {
   cpu: "CPU time of all members, ms/s",
   writeMedian: "write, median, ms",
