@@ -18,7 +18,7 @@ import { ServerProcess } from "../support/harness/server-process.ts";
 import { tempDir } from "../support/harness/temp-dir.ts";
 
 const BIN = join(import.meta.dirname, "../../bin");
-const COLUMNS = 100;
+const COLUMNS = 110;
 const DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments";
 
 function web(image: string, replicas: number) {
@@ -80,6 +80,7 @@ test.runIf(orLeftOut(hasKubeApiserver(), "kube-apiserver is missing"))(
     const size = { cols: COLUMNS, rows: text.split("\n").length };
     const terminal = new xterm.Terminal({ ...size, allowProposedApi: true });
     await new Promise<void>((resolve) => terminal.write(text, resolve));
+    expect(terminal.buffer.active.baseY, "a line wraps, so the first has scrolled away").toBe(0);
     await expect(pictureOf(terminal, "etcdx changes")).toMatchFileSnapshot(
       "../integration/top/screens/changes.svg",
     );
