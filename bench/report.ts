@@ -138,3 +138,15 @@ export function violations(figures: readonly Figure[]): string[] {
     .filter(({ value, limit }) => limit !== undefined && !(value <= limit))
     .map(({ row, value, limit }) => `${row}: ${value}, but at most ${limit} is allowed`);
 }
+
+/** A part's text. The manual gets only the first reference; others, such as the last release, are printed. */
+export function publishedText(
+  all: Comparison,
+  updatesDocs: boolean,
+  textOf: (shown: Comparison) => string,
+): string {
+  if (!updatesDocs) return textOf(all);
+  const published = among(all, (at) => at < 2);
+  if (published.names.length < all.names.length) console.log(`\n${textOf(all)}`);
+  return textOf(published);
+}

@@ -10,6 +10,7 @@ import {
   cellsOf,
   type Figure,
   headOf,
+  publishedText,
   ratioCell,
   ratioPairs,
   rowNames,
@@ -145,9 +146,5 @@ function sectionOf(comparison: Comparison, names: readonly string[], options: Op
 
 export async function runWorkloads(names: readonly string[], options: Options): Promise<string> {
   const all = await compareWorkloads(names, options);
-  const published = among(all, (at) => at < 2);
-  if (!options.updatesDocs) return sectionOf(all, names, options);
-  // Further references, such as the last release, are only printed.
-  if (published.names.length < all.names.length) console.log(`\n${sectionOf(all, names, options)}`);
-  return sectionOf(published, names, options);
+  return publishedText(all, options.updatesDocs, (shown) => sectionOf(shown, names, options));
 }

@@ -4,11 +4,11 @@
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import type { Options } from "../options.ts";
 import {
-  among,
   type Comparison,
   caption,
   comparisonTable,
   type Figure,
+  publishedText,
   violations,
 } from "../report.ts";
 import { isEtcdx } from "../servers.ts";
@@ -90,11 +90,7 @@ async function runScenario(scenario: Scenario, options: Options): Promise<string
   }
   const textOf = (shown: Comparison) =>
     `${caption(scenario.text.replace(/\.$/, ""), shown)}\n\n${comparisonTable(shown)}`;
-  const published = among(comparison, (at) => at < 2);
-  if (!options.updatesDocs || commands.length <= 2) return textOf(comparison);
-  // Further references, such as the last release, are only printed.
-  console.log(`\n${textOf(comparison)}`);
-  return textOf(published);
+  return publishedText(comparison, options.updatesDocs, textOf);
 }
 
 export async function runScenarios(names: readonly string[], given: Options): Promise<string> {
