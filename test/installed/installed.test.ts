@@ -44,7 +44,7 @@ const asUser = isRoot
   ? ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups", "env", "HOME=/nowhere"]
   : [];
 const machine = process.arch === "x64" ? "amd64" : process.arch;
-/** The oldest release, the first with `node:ffi`, and the newest. */
+/** The oldest supported release, and the newest. */
 const versions = ["26.9.0", "26"];
 
 /** With TLS, since Node's versions differ most there. */
