@@ -73,7 +73,8 @@ function problemOf({ recorder: { recording, problem }, config, clock }: Monitore
   const { status, restorableMs } = recording;
   if (status.keepsTooFew)
     return "the volume fails to hold --backup-keep backups: free space there, or lower that flag";
-  if (status.lacksFiles) return "backups or segments have been deleted, and no backup follows yet";
+  if (status.lacksFiles)
+    return "backups or segments have been deleted or cut short, and no backup follows yet";
   if (status.isFailing) return "backups fail to be saved or uploaded; see the log";
   if (status.isArchiveFailing) return "the archive fails to be written or uploaded; see the log";
   if (status.isUnprotected) return "the archive has a gap, and no backup follows it yet";

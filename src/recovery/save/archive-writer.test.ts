@@ -46,6 +46,7 @@ function writerOn(disk: SimDisk, spareBytes = () => 1e9, storeBytes = 0, timelin
   };
   const retention = new Retention({ ...files, spareBytes, storeBytes: () => storeBytes });
   const writer = new ArchiveWriter({
+    segmentSizes: { wrote: () => {} },
     ...files,
     retention,
     identity: { clusterId: 1n, memberId: 2n },

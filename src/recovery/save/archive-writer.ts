@@ -43,6 +43,7 @@ import {
 import { mayUpload, movedDirectory, pendingDirectory, spaceAdvice } from "./own-files.ts";
 import type { Retention } from "./retention.ts";
 import { isSealed, readKeyFile, storedFingerprint, unsealed } from "./sealed-entries.ts";
+import type { SegmentSizes } from "./segment-sizes.ts";
 import type { PendingUpload } from "./uploads.ts";
 
 const CALLER = "save/archive-writer.ts";
@@ -55,6 +56,7 @@ export interface ArchiveWriterOptions {
   readonly walDirectory: string;
   readonly timeline: () => TimelineId;
   readonly retention: Pick<Retention, "makeSpaceForSegment">;
+  readonly segmentSizes: Pick<SegmentSizes, "wrote">;
   readonly encrypt: (bytes: Uint8Array) => AsyncIterable<Uint8Array>;
   readonly digest: CreateDigest;
   readonly disk: Disk;
@@ -238,7 +240,7 @@ export class ArchiveWriter {
   }
 
   async #store(plainName: string, bytes: Uint8Array): Promise<void> {
-    const { disk, config, retention, encrypt, timeline } = this.#options;
+    const { disk, config, retention, segmentSizes, encrypt, timeline } = this.#options;
     const space = await retention.makeSpaceForSegment(bytes.length);
     this.awaitsBackup = space === "afterBackup";
     if (space !== "fits") {
@@ -263,6 +265,7 @@ export class ArchiveWriter {
         disk.syncDirectory(this.#pendingPath);
       }
       disk.rename(unfinished, join(this.#path, name));
+      segmentSizes.wrote(join(this.#path, name), at);
       disk.syncDirectory(this.#path);
     } finally {
       file.close();

@@ -58,6 +58,7 @@ import {
 } from "./own-files.ts";
 import type { OwnLog } from "./own-log.ts";
 import type { Retention } from "./retention.ts";
+import type { SegmentSizes } from "./segment-sizes.ts";
 
 const CALLER = "save/backup-directory.ts";
 const READ_BYTES = 256 * 1024;
@@ -77,6 +78,7 @@ export interface BackupDirectoryOptions {
   readonly timeline: () => TimelineId;
   readonly log: Pick<OwnLog, "foreignAmong" | "entries">;
   readonly retention: Retention;
+  readonly segmentSizes: Pick<SegmentSizes, "uncut">;
   /** Free space beyond what the store and the WAL need; may be negative. */
   readonly spareBytes: () => number;
   /** Called while a backup is read back. */
@@ -157,14 +159,18 @@ export class BackupDirectory implements BackupStore {
   }
 
   async inspect(): Promise<Inspection> {
-    const [{ disk, config, retention }, timeline] = [this.#options, this.#options.timeline()];
+    const { disk, config, retention, segmentSizes } = this.#options;
+    const timeline = this.#options.timeline();
     const backups = ownBackups(this.#list(), timeline);
+    const bases = backups.map(baseOf);
+    const newest = bases.reduce((most, { index }) => Math.max(most, index), 0);
     // In this order, a segment that the backup command is moving away is seen in one of the places.
     const pending = listArchive(disk, pendingDirectory(this.#path), timeline);
-    const segments = [...pending, ...segmentsOf(disk, this.#path, timeline)];
+    const later = segmentsOf(disk, this.#path, timeline).filter((each) => each.lastIndex > newest);
+    const segments = [...pending, ...segmentSizes.uncut(disk, later)];
     const movesSegments = disk.stat(movedDirectory(this.#path)) !== undefined;
     const ends = withWindows(
-      backups.map(baseOf),
+      bases,
       segments.sort((a, b) => a.firstIndex - b.firstIndex),
     ).map(({ window }) => (movesSegments ? Number.MAX_SAFE_INTEGER : window.index));
     return {

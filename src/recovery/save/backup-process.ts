@@ -18,6 +18,7 @@ import type { BackupChunk, BackupSource } from "./backup-store.ts";
 import { OwnLog, type OwnLogParent } from "./own-log.ts";
 import { type LoggingParent, parentLogger } from "./parent-logger.ts";
 import { Retention } from "./retention.ts";
+import { SegmentSizes } from "./segment-sizes.ts";
 
 export interface BackupJob {
   readonly config: BackupConfig;
@@ -50,7 +51,8 @@ function backupCalls({ config, identity, paths }: BackupJob, parent: CallChannel
     return knownTimeline;
   };
   const base = { config, identity, timeline, spareBytes, logger, digest: createSha256, disk };
-  const common = { ...base, retention: new Retention({ ...base, storeBytes: () => storeBytes }) };
+  const retention = new Retention({ ...base, storeBytes: () => storeBytes });
+  const common = { ...base, retention, segmentSizes: new SegmentSizes() };
   const progress = (): void => parent.notify("progress");
   const timers = systemTimers;
   const log = new OwnLog({

@@ -18,6 +18,7 @@ import { Backups } from "./backups.ts";
 import { BackupStatus } from "./index.ts";
 import { backupsOf } from "./own-files.ts";
 import { Retention } from "./retention.ts";
+import { SegmentSizes } from "./segment-sizes.ts";
 import { commandUploads, pendingBackup, Uploads } from "./uploads.ts";
 
 /** At revision 35. */
@@ -70,6 +71,7 @@ class Site {
       ...files,
       identity: { clusterId: clusterOf(timeline), memberId },
       retention: new Retention({ ...files, storeBytes: () => SNAPSHOT.length }),
+      segmentSizes: new SegmentSizes(),
       log: { foreignAmong: async () => [], entries: async () => new Map() },
       progress: () => {},
       digest: createSha256,

@@ -243,21 +243,30 @@ test.runIf(mounts)(
   },
 );
 
-test("a deleted segment gets a new backup, and doctor rejects a truncated one", LONG, async () => {
-  const recorded = await RecordedCluster.create([ETCD]);
-  await recorded.start();
-  await recorded.put("a", "1");
-  await recorded.restorable();
-  for (const path of globSync(join(recorded.backups, "archive/*.seg"))) rmSync(path);
-  await recorded.logged("have been deleted or cut short");
-  const backups = () => globSync(join(recorded.backups, "*.db"));
-  await expect.poll(backups, POLL).toHaveLength(2);
-  await expect.poll(() => recorded.health(), POLL).toMatchObject({ status: 200 });
-  await recorded.stop();
-  expect(await recorded.restoredState("latest")).toEqual(await stateOf(recorded.cluster));
-  for (const path of backups()) truncateSync(path, 100);
-  expect(await recorded.findings()).toEqual(["critical: the backups do not protect this cluster"]);
-});
+test.each([
+  ["deleted", (path: string) => rmSync(path)],
+  ["truncated", (path: string) => truncateSync(path, 100)],
+])(
+  "a %s segment gets a new backup, and doctor rejects a truncated backup",
+  LONG,
+  async (_, damage) => {
+    const recorded = await RecordedCluster.create([ETCD]);
+    await recorded.start();
+    await recorded.put("a", "1");
+    await recorded.restorable();
+    for (const path of globSync(join(recorded.backups, "archive/*.seg"))) damage(path);
+    await recorded.logged("have been deleted or cut short");
+    const backups = () => globSync(join(recorded.backups, "*.db"));
+    await expect.poll(backups, POLL).toHaveLength(2);
+    await expect.poll(() => recorded.health(), POLL).toMatchObject({ status: 200 });
+    await recorded.stop();
+    expect(await recorded.restoredState("latest")).toEqual(await stateOf(recorded.cluster));
+    for (const path of backups()) truncateSync(path, 100);
+    expect(await recorded.findings()).toEqual([
+      "critical: the backups do not protect this cluster",
+    ]);
+  },
+);
 
 test.runIf(mounts)("a first start names a --backup-keep that fits its volume", LONG, async () => {
   const disk = await volume(64e6);

@@ -18,6 +18,7 @@ import { BackupStatus, TimelineFile } from "../../../src/recovery/save/index.ts"
 import { MemberTimeline } from "../../../src/recovery/save/member-timeline.ts";
 import { OwnLog } from "../../../src/recovery/save/own-log.ts";
 import { Retention } from "../../../src/recovery/save/retention.ts";
+import { SegmentSizes } from "../../../src/recovery/save/segment-sizes.ts";
 import { BUCKET_URL, type SimBucket } from "./bucket.ts";
 import { type Machine, PATHS, type SimCluster } from "./cluster.ts";
 
@@ -106,6 +107,7 @@ export class SimMember {
     const files = {
       ...base,
       retention: new Retention({ ...base, storeBytes: () => BACKUP_BYTES }),
+      segmentSizes: new SegmentSizes(),
     };
     const directory = new BackupDirectory({ ...files, progress: () => {} });
     // Only the name of a file shows that it is encrypted.
