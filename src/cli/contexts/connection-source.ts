@@ -31,6 +31,11 @@ export const CONNECTION_FLAGS: readonly string[] = [
 ];
 
 const PASSWORD_VARIABLE = variableName("password");
+/**
+ * The cluster of the `lock` or `watch` that runs this process. ETCDCTL_ENDPOINTS cannot pass that on:
+ * it would make etcdctl reject `--endpoints`, and move a job that is meant for the current context.
+ */
+const PARENT_VARIABLE = "ETCDX_PARENT_CLUSTER";
 
 /** Sets the flags that have no value yet from these variables. */
 type ApplyVariables = (environment: Environment) => void;
@@ -47,6 +52,9 @@ export function applyConnection(
 ): string | undefined {
   const { values, environment } = call;
   const hasFiles = values.flag(CONTEXT) !== undefined;
+  const isNamed = [CONTEXT, ...TARGETS].some(
+    (name) => values.changed(name) || environment[variableName(name)],
+  );
   const { context, bypassed } = hasFiles ? chooseContext(call, mayUseCurrent) : {};
   const path = values.changed(CLIENT_CONFIG)
     ? values.ownText(CLIENT_CONFIG)
@@ -56,6 +64,7 @@ export function applyConnection(
     applyContext(call, context);
   } else if (hasFiles && path) applyClientFile(call, path, applyVariables);
   else applyVariables(environment);
+  if (hasFiles && mayUseCurrent && !isNamed) requireParentCluster(call);
   if (bypassed === undefined) return context;
   if (!values.changed("endpoints") && !values.text("discovery-srv"))
     throw badArguments(
@@ -63,6 +72,22 @@ export function applyConnection(
     );
   if (!bypassed.isOnCommandLine) call.reporter.notice(bypassed.text);
   return undefined;
+}
+
+/** A program that names no cluster may mean that of its `lock` or `watch`, or the default one. */
+function requireParentCluster({ values, environment }: Call): void {
+  const parent = environment[PARENT_VARIABLE];
+  if (!parent) return;
+  const own = clusterOf(values);
+  if (addresses(parent).some((address) => addresses(own).includes(address))) return;
+  const [there, here] = [parent, own].map(escapeForTerminal);
+  throw badArguments(
+    `this command runs under a lock or watch at ${there}, but would reach ${here}: name its cluster with --endpoints or --context`,
+  );
+}
+
+function clusterOf(values: Call["values"]): string {
+  return values.text("discovery-srv") || values.list("endpoints").join();
 }
 
 /** The variables that describe a connection and are set. */
@@ -75,9 +100,10 @@ export function withoutConnection(environment: Environment): Environment {
   return Object.fromEntries(Object.entries(environment).filter(([name]) => !names.includes(name)));
 }
 
-/** The variables for a program that a command runs, so that it reaches the cluster of `--context` too. */
-export function programEnvironment({ values, environment }: Call): Environment {
-  if (!values.changed(CONTEXT)) return environment;
+/** The variables for a program that a command runs, so that it reaches no other cluster by accident. */
+export function programEnvironment({ values, environment, program }: Call): Environment {
+  if (program.isExact === true) return environment;
+  if (!values.changed(CONTEXT)) return { ...environment, [PARENT_VARIABLE]: clusterOf(values) };
   const password = contextPassword(environment);
   return {
     ...withoutConnection(environment),

@@ -21,6 +21,7 @@ import {
   timeBetweenWrites,
 } from "./archived-member.ts";
 
+const ETCDX = join(import.meta.dirname, "../../../bin/etcdx");
 const ctl = (words: readonly string[], environment = {}) =>
   runOwn(ownProgram(ctlProgram, "etcdx ctl"), words, { environment });
 
@@ -68,6 +69,22 @@ describe("lock with a program", () => {
     const other = { ...environment, ETCDCTL_ENDPOINTS: "127.0.0.1:1" };
     expect((await ctl(["lock", "--context=staging", "a", "--", ...program], other)).code).toBe(0);
     expect(readFileSync(file, "utf8")).toBe("staging,\n");
+  });
+
+  test("keeps it from the current context, unless it names that", async () => {
+    const [locked, current] = [await connected(), await connected()];
+    const environment = { ETCDX_CONFIG_DIR: tempDir(), PATH: process.env["PATH"] ?? "" };
+    await ctl(["context", "add", "prod", `--endpoints=${current.clientUrl}`], environment);
+    await ctl(["context", "use", "prod"], environment);
+    const put = async (at: string, ...words: string[]) => {
+      const program = [process.execPath, ETCDX, "ctl", "put", ...words];
+      return (await ctl(["lock", `--endpoints=${at}`, "a", "--", ...program], environment)).code;
+    };
+    expect(await put(locked.clientUrl, "unnamed", "v")).toBe(128);
+    expect(await put(locked.clientUrl, "named", "v", "--context=prod")).toBe(0);
+    expect(await put(current.clientUrl, "same", "v")).toBe(0);
+    const { stdout } = await ctl(["get", "--from-key", "", "--keys-only"], environment);
+    expect(stdout).toBe("named\n\nsame\n\n");
   });
 
   test("terminates it, and the step that it runs, when the lock is lost", async () => {
