@@ -9,6 +9,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { ETCD_VERSION } from "../../src/api/versions.ts";
 import { orLeftOut } from "../support/harness/left-out.ts";
 import { metricsText, readMetric } from "../support/harness/metrics.ts";
+import { hasLastRelease, importLastRelease, RELEASED_COMMIT } from "./last-release.ts";
 import { isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
 import { createLayer, importImage, KUBEADM_TAG, REGISTRY } from "./node/images.ts";
 import { ROOT, shell } from "./node/programs.ts";
@@ -16,6 +17,8 @@ import { ROOT, shell } from "./node/programs.ts";
 const ETCD = join(ROOT, "test/interop/bin/etcd");
 const UPSTREAM = { REPOSITORY: "localhost", TAG: `${ETCD_VERSION}-0` };
 const NEXT = { REPOSITORY: REGISTRY, TAG: `${KUBEADM_TAG}.1` };
+/** kubeadm installs only a higher tag, and a checkout can still have the version of the last release. */
+const PREVIOUS = { REPOSITORY: REGISTRY, TAG: `${ETCD_VERSION}-etcdx.0` };
 const WRITE_GAP_MS = 2000;
 
 const steps = (heading: string) => procedure(heading, "kubeadm.md");
@@ -75,12 +78,15 @@ test.runIf(canRun)("the static pod of etcdx backup serves an undo", async () => 
   expect(await node.run("kubectl get configmap undone -o name")).toBe("configmap/undone");
 });
 
-test.runIf(canRun)(
-  "a control plane goes back to etcd, gets an observer, switches to etcdx, and is upgraded",
+test.runIf(canRun && hasLastRelease())(
+  "a control plane goes back to etcd, gets an observer, switches to etcdx, and is rolled back and upgraded",
   async () => {
     await createLayer("etcd", `mkdir -p usr/local/bin && cp '${ETCD}' usr/local/bin/`);
     await importImage([`localhost/etcd:${UPSTREAM.TAG}`], ["base", "etcd"]);
     await shell(`ctr -n k8s.io images tag ${REGISTRY}/etcd:{${KUBEADM_TAG},${NEXT.TAG}}`);
+    await importLastRelease();
+    const released = `docker.io/library/etcdx:${RELEASED_COMMIT}`;
+    await shell(`ctr -n k8s.io images tag ${released} ${REGISTRY}/etcd:${PREVIOUS.TAG}`);
     const node = await Namespace.create("kubeadm");
     const written: string[] = [];
     let isWriting = true;
@@ -116,6 +122,8 @@ test.runIf(canRun)(
       .poll(() => node.run("etcdx util snapshot list /var/lib/etcd/backups"))
       .toContain(".db");
     expect(readdirSync("/var/lib/etcd/backups", { recursive: true }).join()).toContain("archive");
+
+    await node.run(`${configure}${changeManifest}${verify}`, PREVIOUS);
 
     // After a restart of its store, kube-apiserver reconnects for each resource, and kubeadm does not retry.
     await node.run(

@@ -2,17 +2,17 @@
 //
 // An installation of the last release, with its image, upgrades in place.
 
-import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { orLeftOut } from "../support/harness/left-out.ts";
-import { commitOf } from "../support/harness/release-commit.ts";
-import { type Helm, INSTALL, isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
-import { importEtcdx } from "./node/images.ts";
-import { ROOT, shell } from "./node/programs.ts";
+import {
+  RELEASED_COMMIT as commit,
+  hasLastRelease,
+  importLastRelease,
+  RELEASED,
+} from "./last-release.ts";
+import { INSTALL, isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
+import { ROOT } from "./node/programs.ts";
 
-const RELEASED = "0.10.0";
-const GIT = ["-C", ROOT, "-c", "safe.directory=*"];
 const EACH_ONCE = { fewest: 2, stopped: ["etcd-2", "etcd-1", "etcd-0"] };
 const GRACE_PERIOD = "kubectl get pod etcd-0 -o jsonpath={.spec.terminationGracePeriodSeconds}";
 const VOLUMES = `kubectl get pvc data-etcd-{0..2} \\
@@ -26,62 +26,36 @@ const CREATE_INSTALLER = `kubectl create role installer --verb get,list,watch,cr
 const ALLOW_WAITING = `kubectl create role waiting --verb list,watch --resource pods
   kubectl create rolebinding waiting --role waiting --user installer`;
 
-const hasRelease = (commit: string) =>
-  orLeftOut(
-    spawnSync("git", [...GIT, "cat-file", "-e", commit]).status === 0,
-    `this clone lacks the commit ${commit}`,
+describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasLastRelease())("an installation", () => {
+  const [upgrade, rollback] = procedure("Upgrade");
+  const status = "kubectl rollout status statefulset/etcd";
+
+  // With the last flag, the values have the new chart's defaults for the size and the strategy.
+  test.each([
+    [3, "--reuse-values"],
+    [4, "--reset-then-reuse-values"],
+  ] as const)(
+    `of ${RELEASED} keeps its volumes and permissions in an upgrade by Helm %i with %s, and is rolled back`,
+    async (helm, values) => {
+      const checkout = await importLastRelease();
+      const release = await Namespace.forTest(`released-${commit}-${helm}`, helm);
+      await release.useDeploy(checkout);
+      const ignored = "global.imageRegistry=ignored.example.com,global.storageClass=ignored";
+      await release.run(`${INSTALL} --set image.tag=${commit},${ignored} --wait`);
+      await release.run(CREATE_INSTALLER);
+      if (helm === 4) await release.run(ALLOW_WAITING);
+      await release.useDeploy(ROOT);
+      const script = `HELM_KUBEASUSER=installer ${upgrade?.replace("--reuse-values", values)}`;
+      const volumes = await release.run(VOLUMES);
+      expect(volumes).toMatch(/^(\S+=8Gi ?){3}$/);
+      const upgraded = await release.underWrites(() => release.complete(script, { TAG: "latest" }));
+      expect([upgraded, await release.images()]).toEqual([EACH_ONCE, ["etcdx:latest"]]);
+      expect(await release.run(VOLUMES)).toBe(volumes);
+      expect(await release.run(GRACE_PERIOD)).toBe("600");
+      expect(await release.run("helm get notes etcd")).toContain("global.storageClass is ignored");
+      const back = () => release.complete(`${rollback}${status}`, { REVISION: 1 });
+      expect(await release.underWrites(back)).toEqual(EACH_ONCE);
+      expect(await release.images()).toEqual([`etcdx:${commit}`]);
+    },
   );
-
-/** A namespace with the `deploy` of a release, whose image is tagged with its commit. */
-async function withRelease(name: string, commit: string, helm: Helm): Promise<Namespace> {
-  const checkout = `/var/tmp/${commit}`;
-  if (!existsSync(`${checkout}/dist`)) {
-    await shell(`mkdir -p ${checkout} && cd ${checkout}
-      git '${GIT.join("' '")}' archive ${commit} | tar -x
-      ln -sfn '${ROOT}/node_modules' node_modules && node scripts/build.ts`);
-    await importEtcdx(checkout, commit, [`etcdx:${commit}`]);
-  }
-  const release = await Namespace.forTest(name, helm);
-  await release.useDeploy(checkout);
-  return release;
-}
-
-describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasRelease(commitOf(RELEASED)))(
-  "an installation",
-  () => {
-    const [upgrade, rollback] = procedure("Upgrade");
-    const status = "kubectl rollout status statefulset/etcd";
-
-    // With the last flag, the values have the new chart's defaults for the size and the strategy.
-    test.each([
-      [3, "--reuse-values"],
-      [4, "--reset-then-reuse-values"],
-    ] as const)(
-      `of ${RELEASED} keeps its volumes and permissions in an upgrade by Helm %i with %s, and is rolled back`,
-      async (helm, values) => {
-        const commit = commitOf(RELEASED);
-        const release = await withRelease(`released-${commit}-${helm}`, commit, helm);
-        const ignored = "global.imageRegistry=ignored.example.com,global.storageClass=ignored";
-        await release.run(`${INSTALL} --set image.tag=${commit},${ignored} --wait`);
-        await release.run(CREATE_INSTALLER);
-        if (helm === 4) await release.run(ALLOW_WAITING);
-        await release.useDeploy(ROOT);
-        const script = `HELM_KUBEASUSER=installer ${upgrade?.replace("--reuse-values", values)}`;
-        const volumes = await release.run(VOLUMES);
-        expect(volumes).toMatch(/^(\S+=8Gi ?){3}$/);
-        const upgraded = await release.underWrites(() =>
-          release.complete(script, { TAG: "latest" }),
-        );
-        expect([upgraded, await release.images()]).toEqual([EACH_ONCE, ["etcdx:latest"]]);
-        expect(await release.run(VOLUMES)).toBe(volumes);
-        expect(await release.run(GRACE_PERIOD)).toBe("600");
-        expect(await release.run("helm get notes etcd")).toContain(
-          "global.storageClass is ignored",
-        );
-        const back = () => release.complete(`${rollback}${status}`, { REVISION: 1 });
-        expect(await release.underWrites(back)).toEqual(EACH_ONCE);
-        expect(await release.images()).toEqual([`etcdx:${commit}`]);
-      },
-    );
-  },
-);
+});

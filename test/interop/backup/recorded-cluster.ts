@@ -38,6 +38,8 @@ export class RecordedCluster {
   /** Flags that reach the cluster. */
   connection: readonly string[];
   environment: Readonly<Record<string, string>> = {};
+  /** Of another release; by default this checkout's. */
+  program: string | undefined;
   /** The output of the command's latest process. */
   log = "";
   #child: ChildProcess | undefined;
@@ -71,9 +73,9 @@ export class RecordedCluster {
 
   /** Starts the command without waiting. */
   begin(...more: readonly string[]): void {
-    const [node = "", program = ""] = etcdxCommand().words;
+    const [node = "", own = ""] = etcdxCommand().words;
     const env = { ...process.env, ...this.environment };
-    const child = spawn(node, [program, ...this.words(...more)], { env });
+    const child = spawn(node, [this.program ?? own, ...this.words(...more)], { env });
     this.#child = child;
     this.log = "";
     for (const output of [child.stdout, child.stderr]) {

@@ -5,24 +5,13 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterLoad } from "../../support/harness/cluster-load.ts";
-import { orLeftOut } from "../../support/harness/left-out.ts";
 import { readMetric } from "../../support/harness/metrics.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
+import { CURRENT, hasPrevious, PREVIOUS, RUNS } from "../both-releases.ts";
 import { problemsOf, writeSome } from "../member-swap.ts";
 import { ETCD, ObservedCluster } from "./observed-cluster.ts";
 
-const previousDir = process.env["PREVIOUS_RELEASE"];
-const PREVIOUS = join(previousDir ?? "", "bin/etcdx");
-const CURRENT = join(import.meta.dirname, "../../../bin/etcdx");
 const PUTS_BETWEEN = 100;
-/** Each release opens a directory that the other has closed, and one that it has left in a crash. */
-const RUNS = [
-  [PREVIOUS, "SIGTERM"],
-  [CURRENT, "SIGTERM"],
-  [PREVIOUS, "SIGKILL"],
-  [CURRENT, "SIGKILL"],
-  [PREVIOUS, undefined],
-] as const;
 
 /** The hash of the state that this program restores from the backups. */
 async function restoredHash(program: string, backups: string): Promise<number> {
@@ -33,12 +22,7 @@ async function restoredHash(program: string, backups: string): Promise<number> {
   return JSON.parse((await util("hashkv", "--write-out=json")).stdout).hash;
 }
 
-test.runIf(
-  orLeftOut(
-    previousDir !== undefined,
-    "PREVIOUS_RELEASE=DIR names a built checkout of the last release",
-  ),
-)(
+test.runIf(hasPrevious())(
   "an observer is upgraded and rolled back under load, and keeps its evidence and its archive",
   { timeout: 600_000 },
   async () => {
