@@ -14,6 +14,8 @@ export interface LocalData {
   readonly identity: { readonly clusterId: bigint; readonly memberId: bigint } | undefined;
   /** The members in the store, which identify its cluster when `identity` is unknown. */
   readonly storedMemberIds: readonly bigint[];
+  /** The other voters in an incomplete member's store. The flags of a grown cluster may not name them. */
+  readonly storedVoters?: readonly Member[];
   /** Present once this member has begun to replace itself. Earlier releases recorded no cluster ID. */
   readonly marker: { readonly clusterId: bigint | undefined } | undefined;
   /** The IDs that its latest rejoins gave this member. */

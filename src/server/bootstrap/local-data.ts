@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Disk } from "../../base/contracts/disk.ts";
+import { type Member, storedMembers } from "../../core/membership/index.ts";
 import type { LocalData } from "../../core/startup/index.ts";
 import { readMetadata, Wal } from "../../core/wal/index.ts";
 import { decodeMetadata } from "../../member/index.ts";
@@ -32,19 +33,31 @@ export function localData(
     if (hasWal) return "intact";
     return hasStore ? "incomplete" : "empty";
   };
+  const identity = metadata
+    ? decodeMetadata(metadata)
+    : hasStore || hasWal
+      ? readClusterOrigin(disk, paths)?.identity
+      : undefined;
+  const needsPeers = isReadable && identity !== undefined && state() === "incomplete";
   return {
     state: state(),
     isUnchecked: corruption === "reported",
-    identity: metadata
-      ? decodeMetadata(metadata)
-      : hasStore || hasWal
-        ? readClusterOrigin(disk, paths)?.identity
-        : undefined,
+    identity,
     storedMemberIds: isReadable ? memberIdsIn(stored) : [],
+    storedVoters: needsPeers ? otherVoters(stored, identity.memberId) : [],
     marker: rejoinMarker(disk, paths),
     rejoinedIds: rejoinedIds(disk, paths),
     hasBackups: false,
   };
+}
+
+function otherVoters(stored: StoredState, ownId: bigint): Member[] {
+  try {
+    return storedMembers(stored).filter(({ id, isLearner }) => id !== ownId && !isLearner);
+  } catch {
+    // The corruption may be in these rows.
+    return [];
+  }
 }
 
 function storedState(disk: Disk, paths: DataPaths): StoredState | "corrupt" | undefined {

@@ -133,6 +133,19 @@ test("a member with its data resumes unless a peer confirms the removal of its I
   });
 });
 
+test("a corrupt member whose flags name only itself asks the voters in its store", async () => {
+  await besideMember({ "/members": `[${voter(1, PEER)},${voter(2)}]` }, async (url) => {
+    const local: LocalData = {
+      ...EMPTY,
+      state: "incomplete",
+      identity: { clusterId: 0xc1n, memberId: 1n },
+      storedVoters: [{ id: 2n, name: "m2", peerUrls: [url], clientUrls: [], isLearner: false }],
+    };
+    const step = await firstStep(url, PEER, local, silentLogger, [`--initial-cluster=m1=${PEER}`]);
+    expect(step).toContain("1 of the 1 other voters respond");
+  });
+});
+
 test("a member that runs is not replaced by another one with its flags", async () => {
   await besideMember({ "/members": "[]" }, async (own) => {
     const list = `[${voter(1, own)},${voter(2)},${voter(3)}]`;

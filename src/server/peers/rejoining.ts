@@ -163,8 +163,12 @@ export class PeerRejoining implements Rejoining {
     // The next survey is the retry.
     const addressOf = createHostLookup({ repeatsMax: 0 });
     const others = named.filter(({ name }) => name !== config.name);
+    const known = new Set(named.flatMap(({ peerUrls }) => peerUrls));
+    const unnamed = (local.storedVoters ?? [])
+      .filter(({ peerUrls }) => !peerUrls.some((url) => known.has(url)))
+      .map(({ peerUrls }) => ({ name: undefined, peerUrls }));
     return surveyPeers(
-      others.map(({ name, peerUrls }) => ({ name, urls: peerUrls })),
+      [...others, ...unnamed].map(({ name, peerUrls }) => ({ name, urls: peerUrls })),
       {
         client,
         local,
