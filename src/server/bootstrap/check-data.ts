@@ -6,7 +6,7 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
 import { CorruptionError, openMemoryBackend } from "../../core/backend/index.ts";
-import { needsWholeCheck } from "../../core/startup/index.ts";
+import { needsWholeCheck, OUTVOTED_TEXT } from "../../core/startup/index.ts";
 import { WalError, type WalOptions } from "../../core/wal/index.ts";
 import { rescue } from "./check-position.ts";
 import { checkStore, type StoredState } from "./check-store.ts";
@@ -56,12 +56,17 @@ export function checkData(disk: Disk, paths: DataPaths, options: CheckDataOption
 function examineStore(
   disk: Disk,
   paths: DataPaths,
-  { mayRejoin, toleratesCorruption, logger }: CheckDataOptions,
+  { mayRejoin, toleratesCorruption, forceNewCluster, logger }: CheckDataOptions,
 ): StoredState | undefined {
   if (toleratesCorruption === true) return checkStore(disk, paths);
   const report = markerText(disk, paths, "corrupt");
   if (report !== undefined && mayRejoin) {
     throw new CorruptDataDirError(report, { cause: new CorruptionError(report) });
+  }
+  // No check of its own pages can refute this. As a mismatch, it does not suspend compactions.
+  if (report?.includes(OUTVOTED_TEXT) && forceNewCluster !== true) {
+    const cause = new CorruptionError(`its keys ${OUTVOTED_TEXT}`);
+    throw new CorruptDataDirError(report, { cause: Object.assign(cause, { isMismatch: true }) });
   }
   const crashes = crashCount(disk, paths);
   const storeBytes = crashes === 0 ? 0 : (disk.stat(paths.storeFile)?.size ?? 0);

@@ -15,8 +15,10 @@ import { silentLogger } from "../../base/contracts/logger.ts";
 import { type Backend, lmdbFormat, openLmdbBackend } from "../../core/backend/index.ts";
 import { type Entry, EntryType, encodeConfChange, encoded } from "../../core/raft/index.ts";
 import { confChangeOf } from "../../core/replica/index.ts";
+import { OUTVOTED_TEXT } from "../../core/startup/index.ts";
 import { Wal } from "../../core/wal/index.ts";
 import { bootstrapCluster, encodeMetadata } from "../../member/index.ts";
+import { checkData } from "./check-data.ts";
 import { type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
 import {
   markerText,
@@ -237,6 +239,17 @@ test("a flag that has forced the last start is refused once the cluster has grow
   await expect(start(true)).rejects.toThrow("at http://m4:1;");
   disk.removeFile(marker);
   await start(true);
+});
+
+test("only a forced start forgets that a majority has other keys", async () => {
+  const world = new World(join(tempDir(), "w"));
+  const { disk, paths } = world;
+  await world.start();
+  writeMarker(disk, paths, "corrupt", `its keys up to revision 3 ${OUTVOTED_TEXT}`);
+  const options = { mayRejoin: false, logger: silentLogger, wal: WAL };
+  expect(() => checkData(disk, paths, options)).toThrow(OUTVOTED_TEXT);
+  checkData(disk, paths, { ...options, forceNewCluster: true }).wal.close();
+  expect(markerText(disk, paths, "corrupt")).toBeUndefined();
 });
 
 const NEW_ID = 7n;

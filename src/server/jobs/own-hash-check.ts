@@ -2,6 +2,7 @@
 
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
+import { OUTVOTED_TEXT } from "../../core/startup/index.ts";
 import { differingMembers, type PeerHash, WHOLE_CLUSTER } from "./corruption-check.ts";
 
 const CALLER = "jobs/own-hash-check.ts";
@@ -47,9 +48,7 @@ export class OwnHashCheck {
     const isComplete = peers.every(({ hash }) => hash?.compactRevision === own.compactRevision);
     if (isComplete || differing.includes(memberId)) this.#attemptsLeft = 0;
     if (differing.includes(memberId)) {
-      outvoted(
-        `its keys up to revision ${revision} differ from those of a majority of the members`,
-      );
+      outvoted(`its keys up to revision ${revision} ${OUTVOTED_TEXT}`);
     } else if (differing.includes(WHOLE_CLUSTER)) {
       logger.log("error", CALLER, "the members have different data, and no majority agrees", {
         revision,
