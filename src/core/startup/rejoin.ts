@@ -24,6 +24,11 @@ interface Agreement extends MemberReport {
   readonly voters: readonly Member[];
 }
 
+const LOST_QUORUM = "if a quorum has lost its data, run etcdx util recover";
+/** The cluster may need this member's vote, and only the operator knows that it has never voted. */
+const NEW_VOTER =
+  "if this member has never run since member add, start it once with --rejoin=false --initial-cluster-state=existing";
+
 const wait = (reason: string): StartupStep => ({ kind: "wait", reason });
 
 /** The next step of a member that cannot use its data and must not bootstrap. */
@@ -97,12 +102,12 @@ function stepIn(agreement: Agreement, view: StartupView): StartupStep {
   const isMarked =
     local.marker !== undefined && (local.marker.clusterId ?? clusterId) === clusterId;
   const others = members.filter(({ id, isLearner }) => !isLearner && id !== own?.id).length;
-  const lacking = (needed: number): StartupStep | undefined =>
+  const lacking = (needed: number, otherwise = LOST_QUORUM): StartupStep | undefined =>
     voters.length >= needed
       ? undefined
       : wait(
           `${voters.length} of the ${others} other voters respond, and ${needed} are needed: start ` +
-            "the others; if a quorum has lost its data, run etcdx util recover",
+            `the others; ${otherwise}`,
         );
   if (own === undefined && !isMarked) {
     return wait(
@@ -113,7 +118,14 @@ function stepIn(agreement: Agreement, view: StartupView): StartupStep {
   if (own !== undefined && isUnusedId(own, view, isMarked)) {
     // Enough voters that one of them is in every quorum in which this ID could have voted.
     const needed = Math.min(others, others + 2 - majorityOf(others + 1));
-    return lacking(needed) ?? { kind: "join", id: own.id, members, ...change };
+    return (
+      lacking(needed, own.isLearner ? LOST_QUORUM : NEW_VOTER) ?? {
+        kind: "join",
+        id: own.id,
+        members,
+        ...change,
+      }
+    );
   }
   if (own === undefined) {
     const isLearner = members.filter((member) => member.isLearner).length < learnersMax;

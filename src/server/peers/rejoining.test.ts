@@ -113,6 +113,15 @@ test("a joiner waits while another member of its list is added first", async () 
   });
 });
 
+test("an added voter that waits for a silent one is told how to restore the quorum", async () => {
+  await besideMember({}, async (silent) => {
+    const list = `[{"id":7,"peerURLs":["${PEER}"]},${voter(2)},${voter(3, silent)}]`;
+    await besideMember({ "/members": list }, async (url) => {
+      expect(await joins(url)).toMatch(/^1 of the 2 other voters respond.*--rejoin=false/);
+    });
+  });
+});
+
 test("a member takes the ID that was added for it", async () => {
   const version = '{"etcdserver":"3.7.0","etcdcluster":"3.7.0"}';
   const list = `[{"id":7,"peerURLs":["${PEER}"]},${voter(2)}]`;
