@@ -45,9 +45,7 @@ export function verifyServerWith(
     const error: unknown = handle.verifyError();
     // Node does not check the names of a resumed session.
     if (socket.isSessionReused()) return;
-    // In Node 26.0, `getPeerX509Certificate` leaves no certificate for Node's check of the names.
     const peer = socket.getPeerCertificate(true);
-    socket.getPeerCertificate = () => peer;
     const isAccepted = !(error instanceof Error);
     if (isAccepted && !hasInexactName(peer.subjectaltname)) return;
     const code = isAccepted ? "EXCLUDED_VIOLATION" : errorCode(error);
