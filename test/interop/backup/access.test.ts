@@ -34,9 +34,10 @@ test("a dry run writes nothing, and wrong flags and directories are rejected", L
   });
   expect(existsSync(recorded.dataDir)).toBe(false);
   expect((await runEtcdx(other.words("--dry-run"))).stdout).toMatch(/Warning: .* 3\.5\.18/);
-  expect((await runEtcdx(recorded.words("--dry-run", "--backup-keep=999999999"))).stdout).toMatch(
-    /Warning: .* has space for \d+ backups/,
-  );
+  expect(await runEtcdx(recorded.words("--dry-run", "--backup-keep=999999999"))).toMatchObject({
+    status: 1,
+    stderr: expect.stringMatching(/has space for \d+ backups.*add --backup-keep \d+/),
+  });
   for (const [flag, message] of [
     [`--endpoints=${other.cluster.endpoints}`, "several clusters"],
     [`--data-dir=${recorded.cluster.member(0).dataDir}`, "belongs to a member"],
