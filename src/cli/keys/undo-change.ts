@@ -5,23 +5,34 @@ import { encodeText } from "../../base/byte-text.ts";
 import { counted } from "../../base/counted.ts";
 import type { KeyRange } from "../../base/key-range.ts";
 import { escapeForTerminal, printable } from "../../base/terminal-text.ts";
-import { parseChangeId, type Revisions } from "../../recovery/changes/change.ts";
-import { changeOfRevisions, findChange } from "../../recovery/changes/find-change.ts";
+import { type Change, parseChangeId, type Revisions } from "../../recovery/changes/change.ts";
+import {
+  changeOfRevisions,
+  findChange,
+  revisionsText,
+} from "../../recovery/changes/find-change.ts";
 import { planChange } from "../../recovery/changes/plan-change.ts";
 import type { WriteSources } from "../../recovery/changes/read-writes.ts";
+import { separateActions } from "../../recovery/changes/separate-actions.ts";
 import { whatOf } from "../../recovery/changes/summary.ts";
 import { timelineOfCluster } from "../../recovery/read/choose-timeline.ts";
 import { otherMeanings } from "../../recovery/undo/prefix-history.ts";
 import { readKeys } from "../../recovery/undo/read-back.ts";
+import { olderPairs } from "../../recovery/undo/read-surroundings.ts";
 import { expiredAmong } from "../../recovery/undo/read-undo.ts";
+import { isWrite } from "../../recovery/undo/undo-plan.ts";
 import { CHANGED } from "../../recovery/undo/write-plan.ts";
 import type { Call } from "../command.ts";
-import { openSession } from "../connect.ts";
+import { openSession, type Session } from "../connect.ts";
 import { badArguments, ExitCode } from "../failures/exit-code.ts";
 import { selectionOf, unusedText } from "../flags/selection-flags.ts";
 import { readableRange, withWrites } from "./open-writes.ts";
 import { Records } from "./records.ts";
 import { runPlan, totals } from "./run-plan.ts";
+import { commandFor } from "./undo-query.ts";
+
+/** The parts of a change for which a refusal names a command. */
+const PARTS_MAX = 10;
 
 /**
  * `undo --change` and `undo --revisions`.
@@ -63,6 +74,14 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
       doubts.push(
         `the change has no key under ${printable(prefix)}, or none that the selection includes`,
       );
+    const parts = values.changed("change")
+      ? await separateActions(change, (folder) => olderPairs(cluster, folder, change.first))
+      : [];
+    const selected = parts
+      .map((names) => names.filter((name) => touches.has(name)))
+      .filter((names) => names.length > 0);
+    const mixed =
+      selected.length > 1 ? [mixedText({ call, session }, change, selected, prefix)] : [];
     const later = gaps.filter(({ revision }) => revision >= change.first).map(({ text }) => text);
     const left = change.touches.size - touches.size;
     const title = values.changed("change")
@@ -81,6 +100,7 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
         // The plan compares values, but in a gap, an object that it deletes may have been edited.
         doubts: (planned) => [
           ...doubts,
+          ...(planned.some(isWrite) ? mixed : []),
           ...(planned.some(({ action }) => action === "delete") ? later : []),
         ],
       },
@@ -93,6 +113,30 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
         );
   }).finally(() => records.flush());
   return ExitCode.success;
+}
+
+function mixedText(
+  query: { readonly call: Call; readonly session: Session },
+  { id, touches, isOfKubernetes }: Change,
+  parts: readonly (readonly string[])[],
+  prefix: string,
+): string {
+  const lineOf = (names: readonly string[], what?: string): string => {
+    const wanted = new Set(names);
+    const own = new Map([...touches].filter(([name]) => wanted.has(name)));
+    const revisions = revisionsText([...new Set([...own.values()].flatMap((t) => t.revisions))]);
+    const words = `undo --revisions ${revisions}`;
+    const command = commandFor(query, words, prefix ? ["--prefix"] : [], prefix || undefined);
+    return `  ${what ?? printable(whatOf({ touches: own, isOfKubernetes }))}: ${command}`;
+  };
+  return [
+    `change ${id} may be ${parts.length} unrelated actions, since etcd does not record who has made them. Revert those that you mean:`,
+    ...parts.slice(0, PARTS_MAX).map((names) => lineOf(names)),
+    ...(parts.length > PARTS_MAX
+      ? [`  and ${parts.length - PARTS_MAX} more, of which --match selects one`]
+      : []),
+    lineOf(parts.flat(), "all of them"),
+  ].join("\n");
 }
 
 /** After a restore, a revision can mean a write of each of two timelines. */

@@ -9,6 +9,10 @@ export interface Touch {
   readonly label: string;
   /** Whether a controller has deleted or orphaned it, because the change has deleted what it belongs to. */
   readonly isCascade: boolean;
+  /** The key whose delete has begun the cascade, or else its own. */
+  readonly cause: string;
+  /** Those of its writes, if the change keeps its values. */
+  readonly revisions: number[];
   readonly existed: boolean;
   exists: boolean;
   /** Whether it was deleted, and then created anew. */

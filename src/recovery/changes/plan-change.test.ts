@@ -15,6 +15,7 @@ import { isWrite } from "../undo/undo-plan.ts";
 import { Change } from "./change.ts";
 import { Grouper } from "./grouper.ts";
 import { planChange } from "./plan-change.ts";
+import { separateActions } from "./separate-actions.ts";
 import { whatOf } from "./summary.ts";
 
 const RULES = { dropsExpiredLeases: false, includesLocks: false };
@@ -63,6 +64,15 @@ class Store {
     if (change === undefined)
       this.grouper.add(writes.filter(({ before, after }) => before ?? after));
     else for (const write of writes) this.grouper.addTo(change, write);
+  }
+
+  /** The last levels of the keys of each part of the last change. */
+  async parts(): Promise<string[]> {
+    const [change, { present }] = [this.changes.at(-1) as Change, this];
+    const parts = await separateActions(change, async function* (prefix) {
+      for (const [name, { value }] of present) if (name.startsWith(prefix)) yield [name, value];
+    });
+    return parts.map((names) => names.map((name) => name.split("/").at(-1)).join());
   }
 
   plan(change = this.changes.at(-1), around: Partial<Surroundings> = {}) {
@@ -343,3 +353,86 @@ test("an edit between two writes that are reverted is not lost", () => {
     { action: "conflict", reason: expect.stringContaining("revision 4") },
   ]);
 });
+
+/** An object in the namespace shop, by its key. */
+function inShop(kind: string, name: string, metadata: object = {}, more: object = {}) {
+  const value = jsonObject("v1", kind, name, {
+    metadata: { uid: kind + name, ...metadata },
+    ...more,
+  });
+  return { [`/registry/${kind.toLowerCase()}s/shop/${name}`]: value };
+}
+
+const APP = { labels: { app: "x" } };
+const APPLIED = {
+  creationTimestamp: "1970-01-02T00:00:00Z",
+  managedFields: [{ manager: "kubectl", operation: "Apply" }],
+};
+const ofRelease = (name: string) => ({ annotations: { "meta.helm.sh/release-name": name } });
+
+test.each([
+  { how: "nothing", deleted: [inShop("Foo", "a"), inShop("Bar", "b")], parts: ["a", "b"] },
+  { how: "--all", deleted: [inShop("Foo", "a"), inShop("Foo", "b")], parts: ["a,b"] },
+  { how: "no list's order", deleted: [inShop("Foo", "b"), inShop("Foo", "a")], parts: ["b", "a"] },
+  {
+    how: "a kind of which one is left",
+    deleted: [inShop("Foo", "a"), inShop("Foo", "b")],
+    left: inShop("Foo", "c"),
+    parts: ["a", "b"],
+  },
+  {
+    how: "a selector",
+    deleted: [inShop("Foo", "a", APP), inShop("Bar", "b", APP)],
+    left: inShop("Foo", "c"),
+    parts: ["a,b"],
+  },
+  {
+    how: "a label that is left",
+    deleted: [inShop("Foo", "a", APP), inShop("Bar", "b", APP)],
+    left: inShop("Foo", "c", APP),
+    parts: ["a", "b"],
+  },
+  {
+    how: "a file",
+    deleted: [inShop("Foo", "a", APPLIED), inShop("Bar", "b", APPLIED), inShop("Baz", "c")],
+    parts: ["a,b", "c"],
+  },
+  {
+    how: "a reference",
+    deleted: [inShop("Foo", "a", {}, { spec: { secretName: "b" } }), inShop("Bar", "b")],
+    parts: ["a,b"],
+  },
+  {
+    how: "an owner",
+    deleted: [
+      inShop("Foo", "a"),
+      inShop("Bar", "b"),
+      inShop("Baz", "c", { ownerReferences: [{ uid: "Fooa" }] }),
+    ],
+    parts: ["a,c", "b"],
+  },
+  {
+    how: "a release",
+    deleted: [
+      inShop("Foo", "a", ofRelease("r")),
+      inShop("Foo", "b"),
+      inShop("Secret", "sh.helm.release.v1.r.v1"),
+    ],
+    parts: ["a,sh.helm.release.v1.r.v1", "b"],
+  },
+  {
+    how: "a folder of which a key is left",
+    deleted: [{ "/a/1": Uint8Array.of(1) }, { "/a/2": Uint8Array.of(1) }],
+    left: { "/a/3": Uint8Array.of(1) },
+    parts: ["1", "2"],
+  },
+])(
+  "deletes of one moment that share $how are the parts $parts",
+  async ({ deleted, left, parts }) => {
+    const store = new Store();
+    for (const values of [...deleted, left ?? {}]) store.write(values);
+    for (const [at, [name = ""]] of deleted.map(Object.keys).entries())
+      store.write({ [name]: undefined }, at === 0 ? 60_000 : 1);
+    expect(await store.parts()).toEqual(parts);
+  },
+);

@@ -22,7 +22,10 @@ export function whereOf({ places, isOfKubernetes }: Change): string {
 }
 
 /** A line such as `deleted Namespace payments, and with it 27 objects`. It has no values. */
-export function whatOf({ touches, isOfKubernetes }: Change): string {
+export function whatOf({
+  touches,
+  isOfKubernetes,
+}: Pick<Change, "touches" | "isOfKubernetes">): string {
   const all = [...touches.values()].filter((touch) => verbOf(touch) !== undefined);
   const releases = all.filter(({ label }) => HELM_RELEASE.test(label));
   const others = all.filter((touch) => !touch.isCascade && !releases.includes(touch));

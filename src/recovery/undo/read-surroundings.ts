@@ -5,6 +5,7 @@
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { binaryString, bytesOf } from "../../base/binary-string.ts";
+import { decodeBytes } from "../../base/byte-text.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import { prefixRange } from "../../base/key-range.ts";
 import { isRpcError } from "../../client/index.ts";
@@ -100,6 +101,24 @@ async function list({ client, patienceMs }: Cluster, prefix: string, namesOnly: 
   for await (const kvs of source.pieces(range, namesOnly))
     for (const { key, value } of kvs) pairs.push([binaryString(key), copyBytes(value)]);
   return pairs;
+}
+
+/** The pairs under a prefix that were created before a revision. Those that the user may not read count as one. */
+export async function* olderPairs(
+  { client, patienceMs }: Cluster,
+  prefix: string,
+  revision: number,
+) {
+  const range = prefixRange(decodeBytes(bytesOf(prefix)));
+  try {
+    const source = await clusterSource({ client, patienceMs, range, revision: 0 });
+    for await (const kvs of source.pieces(range, false))
+      for (const { key, value, createRevision } of kvs)
+        if (createRevision < revision) yield [binaryString(key), value] as const;
+  } catch (error) {
+    if (!isRpcError(error, rpcErrors.permissionDenied)) throw error;
+    yield [prefix, new Uint8Array()] as const;
+  }
 }
 
 function unlessDenied<T>(work: Promise<T>): Promise<T | undefined> {

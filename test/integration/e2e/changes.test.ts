@@ -42,6 +42,18 @@ test("a change is listed, reverted and taken back, and a later write stays", asy
   expect(await values("/")).toBe("/app/c=new");
 });
 
+test("the undo of deletes that only their time has joined names a command for each", async () => {
+  const { clientUrl, etcd, values } = await connected();
+  const ctl = await contextOf(`--endpoints=${clientUrl}`);
+  for (const key of ["a", "b", "c"]) await etcd.put(`/app/${key}`, "v");
+  await Promise.all([etcd.delete("/app/a"), etcd.delete("/app/b")]);
+  const { code, stderr } = await ctl("undo --change 5-6 --yes");
+  expect([code, await values("/")]).toEqual([1, "/app/c=v"]);
+  const [, command] = /deleted \/app\/b: etcdx (.*)/.exec(stderr) ?? [];
+  expect((await ctl(`${command} --yes`)).code).toBe(0);
+  expect(await values("/")).toBe("/app/b=v /app/c=v");
+});
+
 test("a key that a transaction creates and deletes is not taken for a compaction", async () => {
   const { clientUrl, directory, etcd, archived } = await archivedMember();
   const ctl = await contextOf(`--endpoints=${clientUrl}`, `--backups=${directory}`);

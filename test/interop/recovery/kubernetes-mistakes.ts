@@ -44,6 +44,7 @@ kubectl wait --for=condition=Established crd/widgets.example.com
 kubectl create configmap pulse
 kubectl create clusterrole reader --verb=get --resource=pods
 ${kubectl("-n shop apply", ...shop("prod"), ...several("ConfigMap"), ...several("Widget", "spec: {size: 1}"))}
+kubectl -n shop label configmap n1 n2 n3 n4 set=n
 kubectl -n shop expose deployment web --port=80 --type=NodePort
 ${kubectl("-n payments apply --server-side", deployment("pay", "pay:prod", 2), object("Secret", "token"), object("Widget", "w"))}
 helm -n apps install site ./chart`;
@@ -55,7 +56,7 @@ export const MISTAKES: readonly { readonly command: string; readonly what: RegEx
     command: "kubectl -n shop set image deployment/web c=web:bad",
     what: /^changed Deployment web \(.*image/,
   },
-  { command: "kubectl -n shop delete configmap n1 n2 n3 n4", what: /^deleted 4 ConfigMaps/ },
+  { command: "kubectl -n shop delete configmap -l set=n", what: /^deleted 4 ConfigMaps/ },
   {
     command: kubectl("-n shop apply", ...shop("staging")),
     what: /^changed ConfigMap settings and Deployment web/,
@@ -90,12 +91,14 @@ export const MISTAKES: readonly { readonly command: string; readonly what: RegEx
     command: `kubectl -n shop patch widget n1 --type=merge -p '{"spec":{"size":9}}'`,
     what: /^changed Widget n1 \(size\)/,
   },
+  { command: "kubectl delete clusterrole reader", what: /^deleted ClusterRole reader/ },
+  { command: "helm -n apps uninstall site", what: /deleted / },
+  { command: "kubectl -n shop delete widget --all", what: /^deleted 4 Widgets/ },
+  // Its undo deletes, and would share a line with a delete that follows before a clock has moved.
   {
     command: kubectl("-n default create", ...shop("prod")),
     what: /^created ConfigMap settings and Deployment web/,
   },
-  { command: "kubectl delete clusterrole reader", what: /^deleted ClusterRole reader/ },
-  { command: "helm -n apps uninstall site", what: /deleted / },
 ];
 
 export const STILL_WORKS = `
