@@ -7,6 +7,7 @@ import type { Target } from "../read/target.ts";
 import { TOOLS } from "./causes.ts";
 import { type Change, verbOf } from "./change.ts";
 import { Grouper } from "./grouper.ts";
+import { UNKNOWN } from "./object-write.ts";
 import {
   type LiveCluster,
   MARGIN,
@@ -74,17 +75,12 @@ export async function listChanges(sources: WriteSources, query: ChangesQuery): P
     (line) => "text" in line || isInPeriod(line.first, line.last, line.lastMs),
   );
   const changes = inPeriod.filter((line): line is Change => "touches" in line && !line.isRoutine);
-  const byAuthor = Map.groupBy(changes, ({ author }) => author);
-  const isProgram = (author: string): boolean =>
-    !listsAll &&
-    author !== "" &&
-    !TOOLS.test(author) &&
-    (byAuthor.get(author)?.length ?? 0) > PROGRAM_CHANGES;
+  const isProgram = listsAll ? () => false : programTest(changes);
   const programs = new Map<string, number>();
   const lines = inPeriod.filter((line) => {
     if ("text" in line) return true;
     if (!isWanted(line)) return false;
-    if (isProgram(line.author)) programs.set(line.author, (programs.get(line.author) ?? 0) + 1);
+    if (isProgram(line)) programs.set(line.author, (programs.get(line.author) ?? 0) + 1);
     else if (listsAll || [...line.touches.values()].some(verbOf)) return true;
     else routine += line.writes;
     return false;
@@ -96,6 +92,19 @@ export async function listChanges(sources: WriteSources, query: ChangesQuery): P
     programs,
     dropped,
     beginsAfter: isWhole ? undefined : firstRevision,
+  };
+}
+
+/** Changes without an author are counted by their object, and may be a person's, so the newest stays. */
+function programTest(changes: readonly Change[]): (change: Change) => boolean {
+  const writerOf = ({ author, touches }: Change) =>
+    author === UNKNOWN && touches.size === 1 ? `${author} ${[...touches.keys()]}` : author;
+  const byWriter = Map.groupBy(changes, writerOf);
+  return (change) => {
+    const [{ author }, writer] = [change, writerOf(change)];
+    const own = byWriter.get(writer) ?? [];
+    if (own.length <= PROGRAM_CHANGES) return false;
+    return writer === author ? author !== "" && !TOOLS.test(author) : change !== own.at(-1);
   };
 }
 

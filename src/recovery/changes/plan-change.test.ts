@@ -436,3 +436,29 @@ test.each([
     expect(await store.parts()).toEqual(parts);
   },
 );
+
+test.each([
+  { metadata: {}, changes: 8 },
+  { metadata: { ownerReferences: [{ uid: "o", controller: true }] }, changes: 8 },
+  { manager: "k9s", changes: 8 },
+  { manager: "operator", changes: 4 },
+])("of 8 quick edits with $metadata by $manager, $changes are changes", (sample) => {
+  const { metadata, manager, changes } = sample;
+  const store = new Store();
+  for (let at = 0; at < 8; at++) {
+    const managedFields = manager && [{ manager, time: `1970-01-01T00:00:0${at}Z` }];
+    store.write(inShop("ConfigMap", "c", { ...metadata, managedFields }, { data: { at } }), 1000);
+  }
+  expect(store.changes.filter(({ isRoutine }) => !isRoutine)).toHaveLength(changes);
+});
+
+test("an edit without an author is a program's only if it sets that program's fields", () => {
+  const store = new Store();
+  const write = (second: number, data: object) => {
+    const managedFields = [{ manager: "operator", time: `1970-01-01T00:00:0${second}Z` }];
+    store.write(inShop("ConfigMap", "c", { managedFields }, { data }), 1000);
+    return store.changes.at(-1)?.isRoutine;
+  };
+  for (let at = 0; at < 6; at++) write(at, { at, mine: 1 });
+  expect([write(5, { at: 6, mine: 1 }), write(5, { at: 6 })]).toEqual([true, false]);
+});

@@ -54,6 +54,19 @@ test("the undo of deletes that only their time has joined names a command for ea
   expect(await values("/")).toBe("/app/b=v /app/c=v");
 });
 
+test("of many edits without an author, the newest is listed", async () => {
+  const { clientUrl, etcd } = await connected();
+  const ctl = await contextOf(`--endpoints=${clientUrl}`);
+  for (let image = 0; image < 20; image++)
+    await etcd.put(
+      "/registry/deployments/a/web",
+      deployment({ uid: "u", generation: 0, fields: { image } }),
+    );
+  expect((await ctl("changes")).stdout).toMatch(
+    /WHAT\n21 .*\nNot shown: 19 changes by \(unknown\)/,
+  );
+});
+
 test("a key that a transaction creates and deletes is not taken for a compaction", async () => {
   const { clientUrl, directory, etcd, archived } = await archivedMember();
   const ctl = await contextOf(`--endpoints=${clientUrl}`, `--backups=${directory}`);
