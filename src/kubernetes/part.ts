@@ -19,7 +19,8 @@ export interface Fields {
   create(name: string, value: Scalar): Part;
 }
 
-export type Scalar = string | number | Date;
+/** Only protobuf has bytes. */
+export type Scalar = string | number | Date | Uint8Array;
 
 export function partAt(root: Part | undefined, ...path: readonly string[]): Part | undefined {
   return path.reduce((part, name) => part?.open()?.parts.get(name), root);

@@ -117,7 +117,7 @@ function messageFields(
 
 function wireValue(value: Scalar): string | number {
   if (value instanceof Date) return recordText(1, Math.floor(+value / 1000)) + recordText(2, 0);
-  return typeof value === "string" ? binaryString(Buffer.from(value)) : value;
+  return typeof value === "number" ? value : binaryString(Buffer.from(value));
 }
 
 function fieldPart(

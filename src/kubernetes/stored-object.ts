@@ -7,7 +7,7 @@ import { scopeOf } from "./object-key.ts";
 import { type Part, type Scalar, withValue } from "./part.ts";
 import { envelopeOf, messagePart } from "./protobuf-parts.ts";
 
-const PROTOBUF = "k8s\0";
+export const PROTOBUF = "k8s\0";
 
 export interface OwnerReference {
   readonly uid?: string;

@@ -7,6 +7,7 @@ import { bytesOf } from "../../base/binary-string.ts";
 import { counted } from "../../base/counted.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { revisionsText } from "../../recovery/changes/find-change.ts";
+import { allocate } from "../../recovery/undo/allocate.ts";
 import { planObjects } from "../../recovery/undo/plan-objects.ts";
 import { readBack } from "../../recovery/undo/read-back.ts";
 import { readSurroundings } from "../../recovery/undo/read-surroundings.ts";
@@ -131,6 +132,10 @@ async function write(run: PlanRun, steps: readonly Step[]): Promise<Step[]> {
   if (revisions !== "")
     records.tell([`To take this back: ${commandFor(run, `undo --revisions ${revisions}`, [])}\n`]);
   records.flush();
+  if (!(await allocate(cluster, results)))
+    call.reporter.lack(
+      "the ports and addresses of the restored Services could not be reserved; create no Service for three minutes",
+    );
   for (const [{ name }, fate] of await readBack(cluster, results))
     call.reporter.lack(
       `${escapeForTerminal(bytesOf(name))} has not stayed: ${fate}; etcdx changes --all shows by whom`,

@@ -6,6 +6,7 @@
 import { bytesOf } from "../../base/binary-string.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import { escapeForTerminal, printable } from "../../base/terminal-text.ts";
+import { nodePortsOf } from "../../kubernetes/allocation.ts";
 import { hasVersion, irreversibility } from "../../kubernetes/irreversibility.ts";
 import {
   contentPrefix,
@@ -259,13 +260,11 @@ function deleteCommand(name: string, { kind, apiVersion }: StoredObject): string
 }
 
 /** A direct write bypasses the allocators. */
-function addressesOf({
-  spec: { clusterIPs = [], ports = [], healthCheckNodePort },
-}: StoredObject): string[] {
-  const nodePorts = [...ports.map(({ nodePort }) => nodePort), healthCheckNodePort];
+function addressesOf({ spec }: StoredObject): string[] {
+  const { clusterIPs = [] } = spec;
   return [
     ...clusterIPs.filter((address) => address !== "None").map((address) => `address ${address}`),
-    ...nodePorts.flatMap((port) => (port ? `node port ${port}` : [])),
+    ...nodePortsOf(spec).map((port) => `node port ${port}`),
   ];
 }
 

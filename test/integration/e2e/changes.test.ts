@@ -5,7 +5,11 @@
 import { expect, test } from "vitest";
 import { ownProgram } from "../../../src/cli/own-program.ts";
 import { ctlProgram } from "../../../src/commands/ctl/index.ts";
-import { deployment } from "../../../src/kubernetes/testing/sample-objects.ts";
+import {
+  deployment,
+  message,
+  protobufObject,
+} from "../../../src/kubernetes/testing/sample-objects.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { runOwn } from "../golden/run-ctl.ts";
 import { archivedMember, connected, PATIENCE } from "./archived-member.ts";
@@ -65,6 +69,33 @@ test("of many edits without an author, the newest is listed", async () => {
   expect((await ctl("changes")).stdout).toMatch(
     /WHAT\n21 .*\nNot shown: 19 changes by \(unknown\)/,
   );
+});
+
+test("the node port and the addresses of a restored Service are allocated again", async () => {
+  const { clientUrl, etcd } = await connected();
+  const ctl = await contextOf(`--endpoints=${clientUrl}`);
+  const ranges = {
+    servicenodeports: "30000-32767",
+    serviceips: "10.96.0.0/12",
+    secondaryserviceips: "fd00::/108",
+  };
+  for (const [name, range] of Object.entries(ranges))
+    await etcd.put(
+      `/registry/ranges/${name}`,
+      protobufObject("v1", "RangeAllocation", [2, range], [3, Uint8Array.of(1)]),
+    );
+  const spec = message([1, message([5, 30008])], [18, "10.96.0.10"], [18, "fd00::b"]);
+  const key = "/registry/services/specs/a/web";
+  await etcd.put(key, protobufObject("v1", "Service", [1, message([5, "u"])], [2, spec]));
+  await etcd.delete(key);
+  expect((await ctl("undo --change 6 --yes")).code).toBe(0);
+  const { stdout } = await ctl("get --prefix /registry/ranges/ --decode k8s");
+  const bitmaps = stdout.match(/(?<="data": ")[^"]*/g) ?? [];
+  expect(bitmaps.map((text) => Buffer.from(text, "base64").toString("hex"))).toEqual([
+    "0401",
+    "0201",
+    "0101",
+  ]);
 });
 
 test("a key that a transaction creates and deletes is not taken for a compaction", async () => {
