@@ -49,7 +49,16 @@ export interface Spec {
   readonly replicas?: number;
   readonly persistentVolumeClaimRetentionPolicy?: { readonly whenScaled?: string };
   readonly renewTime?: string;
-  readonly versions?: readonly { readonly name?: string }[];
+  readonly versions?: readonly { readonly name?: string; readonly schema?: Spec["validation"] }[];
+  /** A definition stores a schema here if all its versions have it. */
+  readonly validation?: { readonly openAPIV3Schema?: Schema };
+}
+
+export interface Schema {
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly items?: Schema;
+  readonly additionalProperties?: Schema | boolean;
+  readonly "x-kubernetes-validations"?: readonly { readonly rule?: string }[];
 }
 
 export interface Status {

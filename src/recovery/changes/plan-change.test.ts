@@ -462,3 +462,30 @@ test("an edit without an author is a program's only if it sets that program's fi
   for (let at = 0; at < 6; at++) write(at, { at, mine: 1 });
   expect([write(5, { at: 6, mine: 1 }), write(5, { at: 6 })]).toEqual([true, false]);
 });
+
+test.each([
+  { at: "major", rule: "self >= oldSelf", action: "conflict" },
+  { at: "major", rule: "self > 0", action: "restore" },
+  { at: "other", rule: "self >= oldSelf", action: "restore" },
+  { at: "spec", rule: "self.major >= oldSelf.major", action: "conflict" },
+  { at: "spec", rule: "!has(oldSelf.other) || has(self.other)", action: "restore" },
+])("with $rule at $at, the return to a lower version is a $action", ({ at, rule, action }) => {
+  const store = new Store();
+  for (const major of [14, 16]) {
+    const value = jsonObject("a.io/v1", "Foo", "f", { spec: { major, other: 1 } });
+    store.write({ "/registry/a.io/foos/shop/f": value });
+  }
+  const rules = (name: string) => ({ "x-kubernetes-validations": name === at ? [{ rule }] : [] });
+  const spec = { ...rules("spec"), properties: { major: rules("major"), other: rules("other") } };
+  const validation = { openAPIV3Schema: { properties: { spec } } };
+  const value = jsonObject(
+    "apiextensions.k8s.io/v1beta1",
+    "CustomResourceDefinition",
+    "foos.a.io",
+    {
+      spec: { validation },
+    },
+  );
+  const definitions = new Map([[DEFINITION, StoredObject.of(DEFINITION, value) as StoredObject]]);
+  expect(store.plan(undefined, { definitions })).toMatchObject([{ action }]);
+});

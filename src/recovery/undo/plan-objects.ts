@@ -18,6 +18,7 @@ import {
   rootsWith,
 } from "../../kubernetes/object-key.ts";
 import { isOpaqueObject, StoredObject } from "../../kubernetes/stored-object.ts";
+import { concernedRule } from "../../kubernetes/update-rules.ts";
 import { isWrite, type Step } from "./undo-plan.ts";
 
 /** The order of the writes. Each owner in the plan adds one round to its dependents. */
@@ -125,7 +126,10 @@ function restoration(step: Step, object: StoredObject, plan: Plan): Step {
       step,
       `another object has its name; run ${deleteCommand(name, now)}, and repeat the undo`,
     );
-  const harm = (now && irreversibility(object, now)) ?? lostVersion(name, object, plan);
+  const harm =
+    (now && irreversibility(object, now)) ??
+    lostVersion(name, object, plan) ??
+    brokenRule(step, object, plan);
   if (harm !== undefined) return conflict(step, harm);
   const addresses = object.is("Service") ? addressesOf(object) : [];
   const used = addresses.find((address) => (plan.taken.get(address) ?? name) !== name);
@@ -198,6 +202,16 @@ function lostVersion(name: string, { apiVersion }: StoredObject, plan: Plan): st
   return definition === undefined || hasVersion(definition, version)
     ? undefined
     : `its definition no longer has the version ${printable(version)}; add that again, and repeat the undo`;
+}
+
+function brokenRule({ name, now }: Step, object: StoredObject, plan: Plan): string | undefined {
+  const definition = plan.definitions.get(definitionKey(name) ?? "");
+  const isUpdate = now !== undefined && now.metadata.uid === object.metadata.uid;
+  const rule = definition && isUpdate ? concernedRule(definition, object, now) : undefined;
+  return (
+    rule &&
+    `its definition may forbid the way back (${printable(rule)}); correct it with kubectl edit, which checks that`
+  );
 }
 
 function needsTermination(object: StoredObject): boolean {

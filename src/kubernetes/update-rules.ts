@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A definition can forbid an update with a rule in CEL, such as `self >= oldSelf` for a database's version.
+// An undo bypasses those rules, and does not evaluate them. It only finds those that concern its fields.
+
+import { exactJson } from "../base/exact-json.ts";
+import type { Schema, StoredObject } from "./stored-object.ts";
+
+/** What this rule has allowed, it also allows backwards. */
+const IMMUTABLE = /^\s*(self([\w.]*)\s*==\s*oldSelf\2|oldSelf([\w.]*)\s*==\s*self\3)\s*$/;
+
+/** A rule that may forbid the update of `now` to `next`; undefined if there is none. */
+export function concernedRule(
+  definition: StoredObject,
+  next: StoredObject,
+  now: StoredObject,
+): string | undefined {
+  const { versions, validation } = definition.spec;
+  const { schema = validation } =
+    versions?.find(({ name }) => now.apiVersion.endsWith(`/${name}`)) ?? {};
+  const [one, other] = [next, now].map(({ decoded }) => ({
+    ...decoded,
+    metadata: null,
+    status: null,
+  }));
+  return ruleIn(schema?.openAPIV3Schema, one, other);
+}
+
+function ruleIn(schema: Schema | undefined, next: unknown, now: unknown): string | undefined {
+  if (schema === undefined || isEqual(next, now)) return undefined;
+  const rules = (schema["x-kubernetes-validations"] ?? []).map(({ rule = "" }) => rule);
+  const readsChange = (rule: string): boolean =>
+    [...rule.matchAll(/\boldSelf((?:\.\w+\b(?!\())*)/g)].some(([, path = ""]) => {
+      // A name that CEL has escaped stands for all fields.
+      const names = path
+        .replace(/\.\w*__.*/, "")
+        .split(".")
+        .slice(1);
+      return !isEqual(names.reduce(memberOf, next), names.reduce(memberOf, now));
+    });
+  // A rule for updates applies only to a field that exists before and after.
+  if (next === undefined || now === undefined) return undefined;
+  const own = rules.find((rule) => !IMMUTABLE.test(rule) && readsChange(rule));
+  if (own !== undefined) return own;
+  const { properties, items, additionalProperties: others } = schema;
+  for (const name of typeof now === "object" ? Object.keys(now ?? {}) : []) {
+    const child = items ?? properties?.[name] ?? (typeof others === "object" ? others : undefined);
+    const rule = ruleIn(child, memberOf(next, name), memberOf(now, name));
+    if (rule !== undefined) return rule;
+  }
+  return undefined;
+}
+
+function memberOf(value: unknown, name: string): unknown {
+  return typeof value === "object" ? (value as Record<string, unknown> | null)?.[name] : undefined;
+}
+
+function isEqual(one: unknown, other: unknown): boolean {
+  return exactJson(one ?? null) === exactJson(other ?? null);
+}
