@@ -489,3 +489,32 @@ test.each([
   const definitions = new Map([[DEFINITION, StoredObject.of(DEFINITION, value) as StoredObject]]);
   expect(store.plan(undefined, { definitions })).toMatchObject([{ action }]);
 });
+
+test("the certificate that a controller has put back after `delete --all` is no conflict", () => {
+  const store = new Store();
+  const certificate = (uid: string) => inShop("ConfigMap", "kube-root-ca.crt", { uid });
+  store.write(certificate("old"));
+  store.write({ "/registry/configmaps/shop/kube-root-ca.crt": undefined });
+  const change = store.changes.at(-1);
+  store.write(certificate("new"));
+  expect(store.plan(change)).toMatchObject([{ action: "keep" }]);
+});
+
+test("the binding of a created pod is no later edit", () => {
+  const store = new Store();
+  for (const spec of [{}, { nodeName: "n" }]) store.write(inShop("Pod", "p", {}, { spec }));
+  expect(store.plan(store.changes[0])).toMatchObject([{ action: "delete" }]);
+});
+
+test("among named revisions, a dependent that its controller has created again is no conflict", () => {
+  const store = new Store();
+  const facts = { first: 4, author: "", unixMs: 0, isTimeExact: false, isOfKubernetes: false };
+  const change = new Change(facts);
+  const dependent = (uid: string) =>
+    inShop("Pod", "p", { uid, ownerReferences: [{ uid: "Fooa", controller: true }] });
+  store.grouper.keep(change);
+  for (const values of [inShop("Foo", "a"), dependent("old")]) store.write(values);
+  for (const name of [...store.present.keys()]) store.write({ [name]: undefined }, 1, change);
+  store.write(dependent("new"));
+  expect(store.plan(change)).toMatchObject([{ action: "restore" }, { action: "keep" }]);
+});

@@ -12,6 +12,7 @@ import { conflict } from "../undo/plan-objects.ts";
 import { isLockKey } from "../undo/restore-key.ts";
 import { isWrite, LEASE_EXPIRED, LOCK, type Step } from "../undo/undo-plan.ts";
 import type { UndoRequest } from "../undo/undo-request.ts";
+import { isOfControllers } from "./causes.ts";
 import type { Touch } from "./change.ts";
 import { HELM_RELEASE } from "./object-write.ts";
 
@@ -62,7 +63,12 @@ function withWholeReleases(steps: readonly Step[]): Step[] {
 function stepOf(name: string, touch: Touch, kv: KeyValue | undefined): Step | undefined {
   const { before, after, editedAt } = touch;
   const [old, changed, now] = [before, after, kv].map((each) => StoredObject.of(name, each?.value));
-  const isDerived = touch.isCascade && (old?.isControlled === true || isAutomatic(name));
+  const isDerived =
+    (touch.isCascade && (old?.isControlled === true || isAutomatic(name))) ||
+    (after === undefined &&
+      old !== undefined &&
+      isOfControllers(name, old) &&
+      (touch.isCascade || isAutomatic(name)));
   const facts = { name, before, now, isDerived, staysDeleted: false, mistakeRevision: 0 };
   const step: Step = {
     ...facts,
