@@ -13,6 +13,8 @@ export interface Touch {
   readonly cause: string;
   /** Those of its writes, if the change keeps its values. */
   readonly revisions: number[];
+  /** Whether its first write has recorded no author. */
+  readonly isAnonymous: boolean;
   readonly existed: boolean;
   exists: boolean;
   /** Whether it was deleted, and then created anew. */

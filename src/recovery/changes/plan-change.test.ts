@@ -518,3 +518,11 @@ test("among named revisions, a dependent that its controller has created again i
   store.write(dependent("new"));
   expect(store.plan(change)).toMatchObject([{ action: "restore" }, { action: "keep" }]);
 });
+
+test("an edit without an author, as by an undo, is no part of the apply that follows", async () => {
+  const store = new Store();
+  store.write(inShop("ConfigMap", "a", {}, { data: { k: "bad" } }));
+  store.write(inShop("ConfigMap", "a", {}, { data: { k: "good" } }));
+  store.write(inShop("ConfigMap", "b", APPLIED), 1);
+  expect(await store.parts()).toEqual(["a", "b"]);
+});

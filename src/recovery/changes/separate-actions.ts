@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A delete has no author, so only its time has put it into a change. That is enough for a list, but an
-// undo needs a sign that one command has made them all. ADR 90 has the signs.
+// Deletes and some edits have no author, so only their time has put them into a change. That is enough
+// for a list, but an undo needs a sign that one command has made them all.
 
 import { exactJson } from "../../base/exact-json.ts";
 import { locate } from "../../kubernetes/object-key.ts";
@@ -33,12 +33,10 @@ export async function separateActions(change: Change, readOlder: ReadOlder): Pro
       const object = StoredObject.of(name, (touch.before ?? touch.after)?.value);
       return { name, namespace: locate(name)?.namespace ?? "", touch, object };
     });
-  // Without a clock, nothing at all shows that other keys were written in one burst.
-  const isLoose = ({ touch }: Member): boolean =>
-    !touch.exists || !(change.isOfKubernetes || change.isTimeExact);
+  const isLoose = looseTest(change, members);
   if (change.first === change.last || !members.some(isLoose)) return [[...change.touches.keys()]];
   const parts = new Parts();
-  if (change.author === HELM) joinReleases(members, parts);
+  if (change.author === HELM) joinReleases(members, isLoose, parts);
   else {
     for (const member of members) if (!isLoose(member)) parts.join(member.name, "authored");
     joinReferences(members, parts);
@@ -50,8 +48,28 @@ export async function separateActions(change: Change, readOlder: ReadOlder): Pro
   return [...groups.values()].map((group) => group.map(([name]) => name));
 }
 
+/** Whether only the time of its write has put a member into the change. */
+function looseTest(change: Change, members: readonly Member[]): (member: Member) => boolean {
+  const authored = members
+    .flatMap(({ touch }) => (touch.exists && !touch.isAnonymous ? touch.revisions : []))
+    .sort((a, b) => a - b);
+  const [first = 0, last = 0] = [authored[0], authored.at(-1)];
+  return ({ touch: { exists, isAnonymous, revisions }, object }) => {
+    if (!exists) return true;
+    if (!change.isOfKubernetes) return !change.isTimeExact;
+    if (!isAnonymous) return false;
+    // Edits that all lack an author have the same fields, unless those are encrypted.
+    if (authored.length === 0) return object === undefined;
+    return revisions.some((revision) => revision < first || revision > last);
+  };
+}
+
 /** Helm marks its objects. Of an encrypted one, it is only known that Helm was running. */
-function joinReleases(members: readonly Member[], parts: Parts): void {
+function joinReleases(
+  members: readonly Member[],
+  isLoose: (member: Member) => boolean,
+  parts: Parts,
+): void {
   const releaseOf = ({ touch }: Member) => HELM_RELEASE.exec(touch.label)?.[1];
   const records = members.filter(releaseOf);
   const lastOf = ({ touch }: Member): number => touch.revisions.at(-1) ?? 0;
@@ -60,12 +78,12 @@ function joinReleases(members: readonly Member[], parts: Parts): void {
     const { annotations = {} } = object?.metadata ?? {};
     const isUnmarked = object === undefined || "helm.sh/hook" in annotations;
     const running = records.find((record) => lastOf(record) > lastOf(member));
-    const owner = touch.exists ? (running ?? records[0]) : isUnmarked ? running : undefined;
+    const owner = isLoose(member) ? isUnmarked && running : (running ?? records[0]);
     const release =
       releaseOf(member) ??
       (touch.exists ? undefined : annotations["meta.helm.sh/release-name"]) ??
-      (owner && releaseOf(owner));
-    if (release !== undefined || touch.exists) parts.join(name, `release ${release}`);
+      (owner ? releaseOf(owner) : undefined);
+    if (release !== undefined || !isLoose(member)) parts.join(name, `release ${release}`);
   }
 }
 
