@@ -526,3 +526,11 @@ test("an edit without an author, as by an undo, is no part of the apply that fol
   store.write(inShop("ConfigMap", "b", APPLIED), 1);
   expect(await store.parts()).toEqual(["a", "b"]);
 });
+
+test("a created object stays if it has adopted an older one", () => {
+  const store = new Store();
+  store.write(inShop("Secret", "s"));
+  store.write(inShop("Foo", "a"));
+  store.write(inShop("Secret", "s", { ownerReferences: [{ uid: "Fooa", controller: true }] }));
+  expect(store.plan(store.changes[1])).toMatchObject([{ action: "conflict" }]);
+});
