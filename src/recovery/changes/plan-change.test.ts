@@ -24,6 +24,7 @@ const AROUND: Surroundings = {
   contents: new Map(),
   ownerless: new Set(),
   services: new Map(),
+  volumes: new Map(),
   definitions: new Map(),
 };
 
@@ -533,4 +534,16 @@ test("a created object stays if it has adopted an older one", () => {
   store.write(inShop("Foo", "a"));
   store.write(inShop("Secret", "s", { ownerReferences: [{ uid: "Fooa", controller: true }] }));
   expect(store.plan(store.changes[1])).toMatchObject([{ action: "conflict" }]);
+});
+
+test.each([
+  { uid: "PersistentVolumeClaimc", action: "restore" },
+  { uid: "another", action: "conflict" },
+])("the return of a claim whose volume belongs to $uid is a $action", ({ uid, action }) => {
+  const [store, key] = [new Store(), "/registry/persistentvolumes/v"];
+  store.write(inShop("PersistentVolumeClaim", "c", {}, { spec: { volumeName: "v" } }));
+  store.write({ "/registry/persistentvolumeclaims/shop/c": undefined });
+  const value = jsonObject("v1", "PersistentVolume", "v", { spec: { claimRef: { uid } } });
+  const volumes = new Map([[key, StoredObject.of(key, value) as StoredObject]]);
+  expect(store.plan(undefined, { volumes })).toMatchObject([{ action }]);
 });

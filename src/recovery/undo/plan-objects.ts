@@ -38,6 +38,8 @@ export interface Surroundings {
   /** The keys under `ownedPrefixes` that no controller owns. */
   readonly ownerless: ReadonlySet<string>;
   readonly services: ReadonlyMap<string, StoredObject>;
+  /** Those of the claims that come back. */
+  readonly volumes: ReadonlyMap<string, StoredObject>;
   /** Those of the custom resources that come back. */
   readonly definitions: ReadonlyMap<string, StoredObject>;
 }
@@ -129,7 +131,8 @@ function restoration(step: Step, object: StoredObject, plan: Plan): Step {
   const harm =
     (now && irreversibility(object, now)) ??
     lostVersion(name, object, plan) ??
-    brokenRule(step, object, plan);
+    brokenRule(step, object, plan) ??
+    takenVolume(step, object, plan);
   if (harm !== undefined) return conflict(step, harm);
   const addresses = object.is("Service") ? addressesOf(object) : [];
   const used = addresses.find((address) => (plan.taken.get(address) ?? name) !== name);
@@ -202,6 +205,15 @@ function lostVersion(name: string, { apiVersion }: StoredObject, plan: Plan): st
   return definition === undefined || hasVersion(definition, version)
     ? undefined
     : `its definition no longer has the version ${printable(version)}; add that again, and repeat the undo`;
+}
+
+/** Kubernetes would mark the claim as lost. */
+function takenVolume({ name, now }: Step, claim: StoredObject, plan: Plan): string | undefined {
+  const key = volumeKey(locate(name)?.root ?? "", claim) ?? "";
+  const { uid } = (plan.objects.get(key) ?? plan.volumes.get(key))?.spec.claimRef ?? {};
+  return uid && uid !== claim.metadata.uid && now === undefined
+    ? `${shown(key)} belongs to another claim now`
+    : undefined;
 }
 
 function brokenRule({ name, now }: Step, object: StoredObject, plan: Plan): string | undefined {

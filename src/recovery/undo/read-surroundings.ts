@@ -28,7 +28,7 @@ export async function readSurroundings(
   steps: readonly Step[],
 ): Promise<Surroundings> {
   const [probed, listed, serviceLists] = [new Set<string>(), new Set<string>(), new Set<string>()];
-  const [owned, defined] = [[] as string[], new Set<string>()];
+  const [owned, defined, claimed] = [[] as string[], new Set<string>(), new Set<string>()];
   for (const { name, action, before, now } of steps.filter(isWrite)) {
     const object = action === "restore" ? StoredObject.of(name, before?.value) : now;
     const { root = "", namespace = "" } = locate(name) ?? {};
@@ -47,20 +47,22 @@ export async function readSurroundings(
     }
     if (object.is("Service")) serviceLists.add(`${root}services/specs/`);
     const volume = volumeKey(root, object);
-    if (volume !== undefined) probed.add(volume);
+    if (volume !== undefined) claimed.add(volume);
   }
   const found = {
     absent: new Set<string>(),
     contents: new Map<string, string[]>(),
     ownerless: await ownerlessUnder(cluster, owned),
     services: new Map<string, StoredObject>(),
+    volumes: new Map<string, StoredObject>(),
     definitions: new Map<string, StoredObject>(),
   };
-  for (const name of defined) {
+  for (const name of [...defined, ...claimed]) {
     const pairs = (await unlessDenied(get(cluster, name, false)))?.kvs;
-    const definition = StoredObject.of(name, pairs?.[0] && copyBytes(pairs[0].value));
+    const object = StoredObject.of(name, pairs?.[0] && copyBytes(pairs[0].value));
     if (pairs?.length === 0) found.absent.add(name);
-    if (definition !== undefined) found.definitions.set(name, definition);
+    if (object !== undefined)
+      (defined.has(name) ? found.definitions : found.volumes).set(name, object);
   }
   for (const name of probed)
     if ((await unlessDenied(get(cluster, name, true)))?.count === 0) found.absent.add(name);
