@@ -109,7 +109,10 @@ function managerOf(old: StoredObject | undefined, now: StoredObject, fields: rea
         subresource === entry.subresource,
     );
     const [time = "", twinTime = ""] = [entry.time, twin?.time];
-    return twin === undefined || time > twinTime || (time === twinTime && size(entry) > size(twin));
+    if (twin !== undefined && time > twinTime) return true;
+    // An undo brings back an old entry, but the API server would have given it the present time.
+    if (time !== "" && earlier.some((other) => (other.time ?? "") > time)) return false;
+    return twin === undefined || (time === twinTime && size(entry) > size(twin));
   });
   const rank = ({ subresource, time }: Manager): string =>
     `${+(subresource !== "status")}${time ?? ""}`;

@@ -547,3 +547,18 @@ test.each([
   const volumes = new Map([[key, StoredObject.of(key, value) as StoredObject]]);
   expect(store.plan(undefined, { volumes })).toMatchObject([{ action }]);
 });
+
+test("an undo is not taken for a write of the manager whose record it brings back", () => {
+  const store = new Store();
+  const version = (manager: string, second: number) => {
+    const managedFields = [{ manager, time: `1970-01-01T00:00:0${second}Z` }];
+    return inShop("ConfigMap", "c", { managedFields }, { data: { manager } });
+  };
+  const good = version("kubectl", 1);
+  for (const values of [good, version("kubectl-patch", 2), good]) store.write(values);
+  expect(store.changes.map(({ author }) => author)).toEqual([
+    "kubectl",
+    "kubectl-patch",
+    "(unknown)",
+  ]);
+});
