@@ -267,7 +267,9 @@ test("a cluster that was rolled back or wiped starts a timeline", LONG, async ()
     "warning: the backups have another timeline next to this cluster's",
   );
   const { status, stderr } = await recorded.restore("latest");
-  const timelines = [...stderr.matchAll(/^ +--timeline (\S+)/gm)].map(([, id]) => `--timeline=${id}`);
+  const timelines = [...stderr.matchAll(/^ +--timeline (\S+)/gm)].map(
+    ([, id]) => `--timeline=${id}`,
+  );
   expect([status, timelines.length]).toEqual([1, 3]);
   for (const [at, state] of [first, second].entries())
     expect(await recorded.restoredState("latest", timelines[at] ?? "")).toEqual(state);

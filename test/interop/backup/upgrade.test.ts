@@ -55,11 +55,15 @@ test.runIf(hasPrevious())(
     await run(PREVIOUS, "SIGKILL", recipients);
     const between = await recorded.put("between", "the releases");
     await run(CURRENT, "SIGTERM", recipients);
-    const restored = (target: number | string) =>
-      recorded.restoredState(target, `--identity=${file}`);
-    expect(await restored(between)).toEqual(await stateOf(recorded.cluster, between));
+    const key = `--identity=${file}`;
+    expect(await recorded.restoredState(between, key)).toEqual(
+      await stateOf(recorded.cluster, between),
+    );
     renameSync(join(recorded.dataDir, "recorder/wal"), join(recorded.dataDir, "wal.moved"));
     await run(PREVIOUS, undefined, recipients);
-    expect(await restored("latest")).toEqual(await stateOf(recorded.cluster));
+    const { stderr } = await recorded.restore("latest", key);
+    const [, timeline] = /That is (\S+), which saved the newest file/.exec(stderr) ?? [];
+    const restored = await recorded.restoredState("latest", key, `--timeline=${timeline}`);
+    expect(restored).toEqual(await stateOf(recorded.cluster));
   },
 );
