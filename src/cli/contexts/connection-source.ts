@@ -79,7 +79,7 @@ function requireParentCluster({ values, environment }: Call): void {
   const parent = environment[PARENT_VARIABLE];
   if (!parent) return;
   const own = clusterOf(values);
-  if (addresses(parent).some((address) => addresses(own).includes(address))) return;
+  if (sharesAddress(parent, own)) return;
   const [there, here] = [parent, own].map(escapeForTerminal);
   throw badArguments(
     `this command runs under a lock or watch at ${there}, but would reach ${here}: name its cluster with --endpoints or --context`,
@@ -100,16 +100,17 @@ export function withoutConnection(environment: Environment): Environment {
   return Object.fromEntries(Object.entries(environment).filter(([name]) => !names.includes(name)));
 }
 
-/** The variables for a program that a command runs, so that it reaches no other cluster by accident. */
+/**
+ * The variables for a program that a command runs, so that it reaches no other cluster by accident.
+ * None is removed: etcdctl has no contexts, and would fall back to its default endpoint.
+ */
 export function programEnvironment({ values, environment, program }: Call): Environment {
   if (program.isExact === true) return environment;
-  if (!values.changed(CONTEXT)) return { ...environment, [PARENT_VARIABLE]: clusterOf(values) };
-  const password = contextPassword(environment);
-  return {
-    ...withoutConnection(environment),
-    [variableName(CONTEXT)]: values.text(CONTEXT),
-    ...(password && { [PASSWORD_VARIABLE]: password }),
-  };
+  const own = clusterOf(values);
+  const isNamed = sharesAddress(own, environment[variableName("endpoints")]);
+  return values.changed(CONTEXT) && !isNamed
+    ? { ...environment, [variableName(CONTEXT)]: values.text(CONTEXT) }
+    : { ...environment, [PARENT_VARIABLE]: own };
 }
 
 /** Beside another connection variable, the password may be that of another cluster. */
@@ -214,6 +215,10 @@ function foreignVariable({ values, environment }: Call, settings: Settings): str
       return named.length > 0 && !named.some((address) => own.includes(address));
     })
     .map(variableName)[0];
+}
+
+function sharesAddress(one: string, other: string | undefined): boolean {
+  return addresses(one).some((address) => addresses(other).includes(address));
 }
 
 /** A list of endpoints in a form in which two spellings of an address are equal. */

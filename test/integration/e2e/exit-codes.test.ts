@@ -61,14 +61,19 @@ describe("input that would be ignored", () => {
 });
 
 describe("lock with a program", () => {
-  test("passes its context on", async () => {
+  test("passes its context on, and leaves the variables that etcdctl needs", async () => {
     const { clientUrl } = await connected();
     const [environment, file] = [{ ETCDX_CONFIG_DIR: tempDir() }, join(tempDir(), "seen")];
     await ctl(["context", "add", "staging", `--endpoints=${clientUrl},`], environment);
     const program = ["/bin/sh", "-c", `echo "$ETCDCTL_CONTEXT,$ETCDCTL_ENDPOINTS" >${file}`];
-    const other = { ...environment, ETCDCTL_ENDPOINTS: "127.0.0.1:1" };
-    expect((await ctl(["lock", "--context=staging", "a", "--", ...program], other)).code).toBe(0);
-    expect(readFileSync(file, "utf8")).toBe("staging,\n");
+    const seen = async (variables: object) => {
+      const words = ["lock", "--context=staging", "a", "--", ...program];
+      expect((await ctl(words, { ...environment, ...variables })).code).toBe(0);
+      return readFileSync(file, "utf8");
+    };
+    expect(await seen({})).toBe("staging,\n");
+    expect(await seen({ ETCDCTL_ENDPOINTS: "127.0.0.1:1" })).toBe("staging,127.0.0.1:1\n");
+    expect(await seen({ ETCDCTL_ENDPOINTS: clientUrl })).toBe(`,${clientUrl}\n`);
   });
 
   test("keeps it from the current context, unless it names that", async () => {
