@@ -12,7 +12,7 @@ import {
   storedState,
   unlessUnreadable,
 } from "../../core/backend/index.ts";
-import { compareEnds, type EntryId, endOf } from "../../core/startup/index.ts";
+import { compareEnds, type EntryId, endOf, OUTVOTED_TEXT } from "../../core/startup/index.ts";
 import { type LogRun, readRuns } from "../../core/wal/index.ts";
 import { dataPaths, originPath, readOrigin } from "../../member/index.ts";
 import { checkDerivedTables } from "../../store-conversion/index.ts";
@@ -30,6 +30,8 @@ import { memberPaths, refuseRunning, segmentsIn } from "../wal/member-paths.ts";
 import { surveyWal } from "../wal/survey.ts";
 import type { WalLocation } from "../wal/verify.ts";
 
+const OUTVOTED = new RegExp(`(${OUTVOTED_TEXT})`);
+
 /** A store of etcdx, or database of etcd, with its last applied entry. */
 export interface FoundStore extends EntryId {
   readonly path: string;
@@ -37,7 +39,7 @@ export interface FoundStore extends EntryId {
   readonly isCorrupt: boolean;
   /** Whether only a salvage on request may use it: the corrupt pages are not all of derived tables. */
   readonly needsSalvage: boolean;
-  /** Set if its rows and its index disagree; a recovery uses the rows. */
+  /** Set if its rows disagree with its index, or with those of a majority; a recovery uses the rows. */
   readonly mismatch: string | undefined;
   /** False if the store has lost its position in the Raft log; `index` is 0 then. */
   readonly hasPosition: boolean;
@@ -117,6 +119,7 @@ async function storesIn(disk: Disk, snap: string, findings: Findings): Promise<F
     if (name.endsWith(".snap.db")) return join(snap, name);
     return name.startsWith("store.received-") ? join(snap, name, "data.mdb") : [];
   });
+  const isOutvoted = matchIn(disk, join(snap, "..", "corrupt"), OUTVOTED) !== undefined;
   const stores: FoundStore[] = [];
   for (const path of own === undefined ? received : [own, ...received]) {
     const count = stores.length;
@@ -125,7 +128,8 @@ async function storesIn(disk: Disk, snap: string, findings: Findings): Promise<F
       const isSuspect = file !== undefined && isUnproven(disk, snap, file);
       if (isSuspect && withSalvageReader(disk, path, hasGaps) === true)
         return findings.error(path, "a row cannot be decoded", "");
-      const mismatch = isSuspect ? mismatchIn(file) : undefined;
+      const outvoted = isOutvoted && path === own ? `its keys ${OUTVOTED_TEXT}` : undefined;
+      const mismatch = (isSuspect ? mismatchIn(file) : undefined) ?? outvoted;
       if (mismatch !== undefined) findings.error(path, mismatch, "");
       stores.push({ ...positionOf(store), isCorrupt: false, needsSalvage: false, mismatch });
     });

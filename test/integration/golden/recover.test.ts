@@ -13,6 +13,7 @@ import { WireWriter } from "../../../src/base/wire-writer.ts";
 import { utilProgram } from "../../../src/commands/util/index.ts";
 import { writeRequest } from "../../../src/core/apply/index.ts";
 import { EntryType } from "../../../src/core/raft/index.ts";
+import { OUTVOTED_TEXT } from "../../../src/core/startup/index.ts";
 import { lastValidSnapshot, Wal } from "../../../src/core/wal/index.ts";
 import { writeOrigin } from "../../../src/member/index.ts";
 import { buildRestored } from "../../../src/offline/build/restore-build.ts";
@@ -277,6 +278,15 @@ test("a corrupt store is salvaged only on request, with its WAL, and is not chan
     expect(await newKeysIn(made)).toEqual(["new1"]);
     await succeed(`check --data-dir ${made}`);
   }
+});
+
+test("a store whose keys a majority has contradicted is the last choice", async () => {
+  await makeMember(0, 3, ["new1"]);
+  await makeMember(1, 3, ["new1"]);
+  writeFileSync(join(folder, "n0/member/corrupt"), `its keys ${OUTVOTED_TEXT}\n`);
+  expect(await succeed("recover D/n0 D/n1 --data-dir D/made")).toContain("Used the store D/n1/");
+  const { code, stderr } = await run("recover D/n0 --data-dir D/alone");
+  expect([code, stderr]).toEqual([7, expect.stringContaining(OUTVOTED_TEXT)]);
 });
 
 test("directories of two clusters with the same IDs are refused", async () => {
