@@ -97,11 +97,12 @@ async function runLocked(
   { held: { key, header }, lease }: Hold,
   command: readonly string[],
 ): Promise<number> {
-  const variables = {
+  const own = {
     ETCD_LOCK_KEY: Buffer.from(key).toString(),
     ETCD_LOCK_REV: String(header?.revision ?? 0),
-    ...programEnvironment(call),
   };
+  // With etcdctl, the variables of an outer lock replace those of this one.
+  const variables = { ...own, ...programEnvironment(call), ...(!call.program.isExact && own) };
   // etcdctl lets the command go on, although another client may have the lock.
   const lost = call.program.isExact === true ? undefined : lease.lost;
   let isLost = false;

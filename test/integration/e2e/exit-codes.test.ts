@@ -76,6 +76,14 @@ describe("lock with a program", () => {
     expect(await seen({ ETCDCTL_ENDPOINTS: clientUrl })).toBe(`,${clientUrl}\n`);
   });
 
+  test("gives it the key of this lock, not that of an outer one", async () => {
+    const [{ clientUrl }, file] = [await connected(), join(tempDir(), "seen")];
+    const program = ["/bin/sh", "-c", `echo "$ETCD_LOCK_KEY" >${file}`];
+    const words = ["lock", `--endpoints=${clientUrl}`, "inner", "--", ...program];
+    expect((await ctl(words, { ETCD_LOCK_KEY: "outer/1" })).code).toBe(0);
+    expect(readFileSync(file, "utf8")).toMatch(/^inner\//);
+  });
+
   test("keeps it from the current context, unless it names that", async () => {
     const [locked, current] = [await connected(), await connected()];
     const environment = { ETCDX_CONFIG_DIR: tempDir(), PATH: process.env["PATH"] ?? "" };
