@@ -28,7 +28,8 @@ export type Job = (client: GrpcClient, known: Known) => Promise<void>;
 export const hash: Job = async (client, { hashes }) => {
   const found = await client.unary(MaintenanceService.hashKV, {});
   const range = `${found.compactRevision}-${found.hashRevision}`;
-  assert.equal(found.hash, hashes.getOrInsert(range, found.hash), `the hash of ${range}`);
+  assert.equal(found.hash, hashes.get(range) ?? found.hash, `the hash of ${range}`);
+  hashes.set(range, found.hash);
 };
 
 const defragmentation: Job = async (client) => {

@@ -20,6 +20,9 @@ import { hash, JOBS, type Job, type Known, list } from "./jobs.ts";
 const FOLLOWER = 2;
 const WRITES_PER_ROUND = 16;
 const JOB_PERCENT = 45;
+/** It pauses after each slice, and a busy machine has short slices. */
+const COMPACTION_MS_MAX = 180_000;
+const SHOWN_LOG_CHARACTERS = 8000;
 const ERROR_PAUSE_MS = 50;
 const FEW_ENTRIES = ["--snapshot-count=5", "--snapshot-catchup-entries=2"];
 /** The harness keeps only the end of a log, which slow requests must not fill. */
@@ -87,8 +90,9 @@ class Run {
     const [[leader, follower], known, random] = [this.#clients, this.#known, this.#random];
     await this.#cluster.lead(0);
     known.compactRevision = known.revision - 1;
+    const physical = { revision: known.compactRevision, physical: true };
     const compaction = this.#attempt("compaction", () =>
-      follower.unary(KVService.compact, { revision: known.compactRevision, physical: true }),
+      follower.unary(KVService.compact, physical, { deadlineMs: COMPACTION_MS_MAX }),
     );
     const old = { key: Uint8Array.of(0), serializable: true, revision: known.compactRevision - 1 };
     const isCompacted = () => follower.unary(KVService.range, old).then(() => undefined, String);
@@ -200,7 +204,7 @@ export async function runSnapshots(options: SnapshotRunOptions): Promise<Map<str
     await checkFollower(cluster, backups, join(directory, "restored"));
     return run.counts;
   } catch (error) {
-    console.error(run.counts, cluster.member(FOLLOWER).process?.log);
+    console.error(run.counts, cluster.member(FOLLOWER).process?.log.slice(-SHOWN_LOG_CHARACTERS));
     throw error;
   } finally {
     run.close();
