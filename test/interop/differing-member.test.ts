@@ -37,6 +37,18 @@ test.each([genuineCommand() ?? []].flat())(
     );
     expect((await member.exited()).code).toBe(1);
     expect(member.log).toContain("differ from those of a majority");
+
+    // It cannot rejoin while another member is down, and the quorum needs its vote.
+    await cluster.kill(1);
+    await cluster.begin(2);
+    const put = () => cluster.ask(0, (client) => client.unary(KVService.put, { key: "other" }));
+    await cluster.until("quorum", put);
+    await expect.poll(() => valueAt(2).catch(String)).toContain("cannot read the data");
+    const health = async () => (await fetch(`http://${cluster.endpoints[2]}/health`)).text();
+    await expect.poll(health).toContain("differ from those of a majority");
+    await cluster.run(1);
+    await cluster.until("exit", async () => damaged.process?.hasExited || undefined);
+
     await cluster.run(2);
     expect(await valueAt(2)).toBe("VALUE-1000");
     expect(

@@ -59,6 +59,10 @@ const WITHHELD: RpcError = {
   message: `etcdx: this observer serves no keys or snapshots, ${KEYS_WITHHELD}`,
 };
 
+/** The methods whose results depend on the member's keys. */
+const READS_KEYS =
+  /^\/(etcdserverpb\.(KV\/|Watch\/|Maintenance\/Snapshot$)|v3lockpb\.|v3electionpb\.)/;
+
 export interface GateDependencies {
   readonly access: Access;
   readonly hasLeader: () => boolean;
@@ -66,6 +70,8 @@ export interface GateDependencies {
   readonly isObserver?: boolean;
   /** Whether an observer's port may accept clients that the voters reject. */
   readonly withholdsKeys?: (call: CallInfo) => boolean;
+  /** Whether a majority has other keys. Nothing shows which of them differ. */
+  readonly isOutvoted?: () => boolean;
   /** Whether a member may still run etcd 3.4. */
   readonly mayHave34Members: () => boolean;
   /** Called for each call, with the client's version. */
@@ -175,7 +181,8 @@ export class Gate {
     type: "unary" | "stream",
     servesLearner: () => boolean,
   ): RpcError | undefined {
-    const { isObserver, isLearner, withholdsKeys } = this.#dependencies;
+    const { isObserver, isLearner, withholdsKeys, isOutvoted } = this.#dependencies;
+    if (isOutvoted?.() && READS_KEYS.test(call.path)) return refusalStatus.unreadable;
     const isLimited = isObserver ? !FOR_OBSERVERS.has(call.path) : isLearner();
     if (isLimited && !servesLearner()) return rpcErrors.notSupportedForLearner;
     if (isObserver && WITH_KEYS.includes(call.path) && withholdsKeys?.(call)) return WITHHELD;
