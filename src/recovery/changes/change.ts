@@ -7,7 +7,6 @@ export interface Touch {
   /** Of an object, such as `Deployment`; empty for another key. */
   readonly kind: string;
   readonly label: string;
-  readonly uid: string | undefined;
   /** Whether a controller has deleted or orphaned it, because the change has deleted what it belongs to. */
   readonly isCascade: boolean;
   /** The key whose delete has begun the cascade, or else its own. */
@@ -28,8 +27,6 @@ export interface Touch {
   editedAt: number;
   /** Whether that was between two writes of this change, so that its net effect includes that edit. */
   isInterleaved: boolean;
-  /** The key of an object that is older than the change, and has got this one as an owner since. */
-  adopted: string | undefined;
 }
 
 /** One action of one author, with what controllers did as its consequence. */

@@ -10,7 +10,8 @@ import {
   deployment,
   type Sample,
 } from "../../kubernetes/testing/sample-objects.ts";
-import { planObjects, type Surroundings } from "../undo/plan-objects.ts";
+import { planObjects, removesObject, type Surroundings } from "../undo/plan-objects.ts";
+import { adoptionsAmong } from "../undo/read-adoptions.ts";
 import { isWrite } from "../undo/undo-plan.ts";
 import { Change } from "./change.ts";
 import { Grouper } from "./grouper.ts";
@@ -26,6 +27,7 @@ const AROUND: Surroundings = {
   services: new Map(),
   volumes: new Map(),
   definitions: new Map(),
+  adopted: new Map(),
 };
 
 /** A store whose writes are grouped. */
@@ -82,7 +84,15 @@ class Store {
       present: this.present,
       expiredLeases: new Set<bigint>(),
     };
-    return planObjects(planChange(RULES, facts), { ...AROUND, ...around }, this.timeMs);
+    const steps = planChange(RULES, facts);
+    const candidates = [...this.present].map(([name, { value, createRevision }]) => {
+      const found = StoredObject.of(name, value);
+      const object = found && { uid: found.metadata.uid, owners: found.owners };
+      return { name, createRevision, object };
+    });
+    const removed = new Set(steps.filter(removesObject).map(({ name }) => name));
+    const adopted = adoptionsAmong(candidates, removed);
+    return planObjects(steps, { ...AROUND, adopted, ...around }, this.timeMs);
   }
 }
 
@@ -534,6 +544,48 @@ test("a created object stays if it has adopted an older one", () => {
   store.write(inShop("Foo", "a"));
   store.write(inShop("Secret", "s", { ownerReferences: [{ uid: "Fooa", controller: true }] }));
   expect(store.plan(store.changes[1])).toMatchObject([{ action: "conflict" }]);
+});
+
+test("a created object stays if its dependent has adopted an older one", () => {
+  const store = new Store();
+  store.write(inShop("Secret", "s"));
+  store.write(inShop("Foo", "a"));
+  store.write(inShop("Bar", "b", { ownerReferences: [{ uid: "Fooa" }] }));
+  expect(store.plan(store.changes[1])).toMatchObject([{ action: "delete" }]);
+  store.write(inShop("Secret", "s", { ownerReferences: [{ uid: "Barb" }] }));
+  expect(store.plan(store.changes[1])).toMatchObject([{ action: "conflict" }]);
+});
+
+test("a replacement stays if it has adopted an older object", () => {
+  const store = new Store();
+  for (const values of [inShop("Secret", "s"), inShop("Foo", "a")]) store.write(values);
+  store.write({ "/registry/foos/shop/a": undefined });
+  store.write(inShop("Foo", "a", { uid: "new", managedFields: [{ manager: "kubectl" }] }), 1);
+  store.write(inShop("Secret", "s", { ownerReferences: [{ uid: "new" }] }));
+  expect(store.plan(store.changes[2])).toMatchObject([
+    { action: "conflict", reason: expect.stringContaining("--cascade=orphan") },
+  ]);
+});
+
+test("a created object is deleted if the undo also reverts its adoption", () => {
+  const store = new Store();
+  const facts = { first: 3, author: "", unixMs: 0, isTimeExact: false, isOfKubernetes: false };
+  const change = new Change(facts);
+  store.grouper.keep(change);
+  store.write(inShop("Secret", "s"));
+  store.write(inShop("Foo", "a"), 1, change);
+  store.write(inShop("Secret", "s", { ownerReferences: [{ uid: "Fooa" }] }), 1, change);
+  expect(store.plan(change)).toMatchObject([{ action: "delete" }, { action: "restore" }]);
+});
+
+test("a created custom resource stays if it may have adopted an encrypted object", () => {
+  const store = new Store();
+  store.write({ "/registry/secrets/shop/s": Buffer.from("k8s:enc:aescbc:v1:k:1") });
+  store.write({ "/registry/a.io/foos/shop/f": jsonObject("a.io/v1", "Foo", "f") });
+  store.write(inShop("ConfigMap", "c"));
+  store.write({ "/registry/secrets/shop/s": Buffer.from("k8s:enc:aescbc:v1:k:2") });
+  const actions = [1, 2].map((at) => store.plan(store.changes[at])[0]?.action);
+  expect(actions).toEqual(["conflict", "delete"]);
 });
 
 test.each([

@@ -5,7 +5,6 @@
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { bytesOf } from "../../base/binary-string.ts";
 import { equalBytes } from "../../base/bytes.ts";
-import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { isAutomatic, locate } from "../../kubernetes/object-key.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
 import { mergeOf } from "../undo/merge.ts";
@@ -36,12 +35,6 @@ export function planChange(rules: Rules, { touches, present, expiredLeases }: Ch
       if (step === undefined || !isWrite(step)) return step ?? [];
       if (touch.isInterleaved)
         return conflict(step, `revision ${touch.editedAt} wrote it between the writes to revert`);
-      const { adopted } = touch;
-      if (step.action === "delete" && adopted !== undefined && !touches.has(adopted))
-        return conflict(
-          step,
-          `the older ${escapeForTerminal(bytesOf(adopted))} would be deleted with it; kubectl delete --cascade=orphan keeps that`,
-        );
       const lease = (step.before ?? now)?.lease ?? 0n;
       if (!rules.includesLocks && !(step.before && now) && isLockKey(bytesOf(name), lease))
         return { ...step, action: "skip", reason: LOCK } as const;

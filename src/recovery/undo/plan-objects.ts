@@ -42,6 +42,21 @@ export interface Surroundings {
   readonly volumes: ReadonlyMap<string, StoredObject>;
   /** Those of the custom resources that come back. */
   readonly definitions: ReadonlyMap<string, StoredObject>;
+  /** By the key of an object that the plan removes: the older objects that it has come to own. */
+  readonly adopted: ReadonlyMap<string, readonly Adoption[]>;
+}
+
+export interface Adoption {
+  readonly name: string;
+  /** The UID of its direct owner, which may be a dependent itself. Undefined if it is encrypted. */
+  readonly owner: string | undefined;
+}
+
+/** Whether a step ends the present object, so that the garbage collector deletes its dependents. */
+export function removesObject({ name, action, before, now }: Step): boolean {
+  if (now === undefined || now.isTerminating) return false;
+  if (action !== "restore") return action === "delete";
+  return StoredObject.of(name, before?.value)?.metadata.uid !== now.metadata.uid;
 }
 
 export function namespaceKey(root: string, namespace: string): string {
@@ -90,7 +105,36 @@ export function planObjects(steps: readonly Step[], around: Surroundings, nowMs:
       ? { ...step, round: ROUND.opaque }
       : step;
   });
-  return withoutOrphans(planned, objects);
+  const results = withoutOrphans(planned, objects);
+  const owners = keptOwners(results, around.adopted);
+  if (owners.size === 0) return results;
+  // Other steps may have relied on their removal.
+  const rest = steps.map((step) => {
+    const reason = owners.get(step.name);
+    return reason === undefined ? step : conflict(step, reason);
+  });
+  return planObjects(rest, around, nowMs);
+}
+
+/** The keys whose removal would take an older object along, each with the reason. */
+function keptOwners(steps: readonly Step[], adopted: Surroundings["adopted"]): Map<string, string> {
+  const writes = new Map(steps.filter(isWrite).map((step) => [step.name, step]));
+  const staysOwned = ({ name, owner = "" }: Adoption): boolean => {
+    const step = writes.get(name);
+    if (step?.action !== "restore") return step === undefined;
+    return StoredObject.of(name, step.before?.value)?.owners.includes(owner) ?? false;
+  };
+  const reasons = new Map<string, string>();
+  for (const [name, { now }] of writes) {
+    const older = adopted.get(name)?.find(staysOwned);
+    if (older === undefined || now === undefined) continue;
+    const fate = older.owner === undefined ? "is encrypted, and may be" : "would be";
+    reasons.set(
+      name,
+      `the older ${shown(older.name)} ${fate} deleted with it; ${deleteCommand(name, now, "--cascade=orphan")} keeps that`,
+    );
+  }
+  return reasons;
 }
 
 interface Plan extends Surroundings {
@@ -272,7 +316,11 @@ function hasOtherContents(name: string, now: StoredObject, plan: Plan): boolean 
   return contentPrefixes(name, now).some((prefix) => contents.get(prefix)?.some(isOther) ?? true);
 }
 
-function deleteCommand(name: string, { kind, apiVersion }: StoredObject): string {
+function deleteCommand(
+  name: string,
+  { kind, apiVersion }: StoredObject,
+  ...flags: string[]
+): string {
   const { namespace = "", name: label = "" } = locate(name) ?? {};
   const type = [kind.toLowerCase(), ...apiVersion.split("/").slice(0, -1)].join(".");
   const words = [
@@ -281,6 +329,7 @@ function deleteCommand(name: string, { kind, apiVersion }: StoredObject): string
     type,
     label,
     ...(namespace && kind !== "Namespace" ? ["-n", namespace] : []),
+    ...flags,
   ];
   return `\`${words.map(shellWord).join(" ")}\``;
 }

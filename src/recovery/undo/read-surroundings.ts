@@ -19,6 +19,7 @@ import {
   type Surroundings,
   volumeKey,
 } from "./plan-objects.ts";
+import { readAdoptions } from "./read-adoptions.ts";
 import { isWrite, type Step } from "./undo-plan.ts";
 import { type Cluster, callOptions } from "./undo-request.ts";
 
@@ -56,6 +57,7 @@ export async function readSurroundings(
     services: new Map<string, StoredObject>(),
     volumes: new Map<string, StoredObject>(),
     definitions: new Map<string, StoredObject>(),
+    adopted: (await unlessDenied(readAdoptions(cluster, steps))) ?? new Map(),
   };
   for (const name of [...defined, ...claimed]) {
     const pairs = (await unlessDenied(get(cluster, name, false)))?.kvs;

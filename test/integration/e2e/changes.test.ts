@@ -98,6 +98,27 @@ test("the node port and the addresses of a restored Service are allocated again"
   ]);
 });
 
+test("no undo deletes a created object that has adopted an older one", async () => {
+  const { clientUrl, etcd } = await connected();
+  const ctl = await contextOf(`--endpoints=${clientUrl}`);
+  const put = (uid: string, owner?: string) =>
+    etcd.put(
+      `/registry/deployments/a/${uid}`,
+      deployment({ uid, generation: 1, fields: {}, ...(owner && { owner }) }),
+    );
+  const good = await put("old");
+  const created = await put("new");
+  await put("old", "new");
+  for (const words of [
+    `--prefix /registry/deployments/a/new --to ${good}`,
+    `--revisions ${created}`,
+  ]) {
+    const { code, stderr } = await ctl(`undo ${words} --yes`);
+    expect(stderr).toContain("kubectl delete deployment.apps new -n a --cascade=orphan");
+    expect(code).toBe(7);
+  }
+});
+
 test("a key that a transaction creates and deletes is not taken for a compaction", async () => {
   const { clientUrl, directory, etcd, archived } = await archivedMember();
   const ctl = await contextOf(`--endpoints=${clientUrl}`, `--backups=${directory}`);
