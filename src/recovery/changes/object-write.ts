@@ -45,6 +45,8 @@ export interface ObjectWrite extends Write {
   /** The second in which the API server has recorded the author; 0 without that. */
   readonly recordedMs: number;
   readonly isHelmRelease: boolean;
+  /** Whether it has removed recorded fields, and left no record of its own author. */
+  readonly isRemoval: boolean;
 }
 
 /** Undefined for a key that is no object of Kubernetes. */
@@ -78,7 +80,14 @@ export function objectWrite(write: Write, nowMs: number): ObjectWrite | undefine
     author,
     recordedMs,
     isHelmRelease,
+    isRemoval: author === UNKNOWN && recordedSize(now) < recordedSize(old),
   };
+}
+
+const size = (entry: Manager): number => exactJson(entry.fieldsV1 ?? {}).length;
+
+function recordedSize(object: StoredObject | undefined): number {
+  return (object?.metadata.managedFields ?? []).reduce((sum, entry) => sum + size(entry), 0);
 }
 
 function actionOf(
@@ -100,7 +109,6 @@ function actionOf(
 function managerOf(old: StoredObject | undefined, now: StoredObject, fields: readonly string[]) {
   const entries = now.metadata.managedFields ?? [];
   const earlier = old?.metadata.managedFields ?? [];
-  const size = (entry: Manager): number => exactJson(entry.fieldsV1 ?? {}).length;
   const renewed = entries.filter((entry) => {
     const twin = earlier.find(
       ({ manager, operation, subresource }) =>

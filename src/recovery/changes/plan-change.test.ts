@@ -614,3 +614,26 @@ test("an undo is not taken for a write of the manager whose record it brings bac
     "(unknown)",
   ]);
 });
+
+test.each([
+  { field: { labels: { app: "x" } }, pauseMs: 60_000, isRoutine: false },
+  { field: { labels: { app: "x" } }, pauseMs: 1000, isRoutine: true },
+  { field: { finalizers: ["f"] }, pauseMs: 60_000, isRoutine: true },
+])(
+  "the removal of $field, $pauseMs ms after its owner's edit, is routine: $isRoutine",
+  (sample) => {
+    const { field, pauseMs, isRoutine } = sample;
+    const store = new Store();
+    const version = (fields: object) => {
+      const managedFields = [
+        { manager: "operator", time: "1970-01-01T00:00:01Z", fieldsV1: fields },
+      ];
+      const ownerReferences = [{ uid: "Fooa", controller: true }];
+      return inShop("ConfigMap", "c", { ...fields, managedFields, ownerReferences });
+    };
+    store.write(inShop("Foo", "a"));
+    store.write(version(field), 1);
+    store.write(version({}), pauseMs);
+    expect(store.changes.at(-1)?.isRoutine).toBe(isRoutine);
+  },
+);
