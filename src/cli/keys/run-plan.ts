@@ -134,7 +134,7 @@ async function write(run: PlanRun, steps: readonly Step[]): Promise<Step[]> {
   records.flush();
   if (!(await allocate(cluster, results)))
     call.reporter.lack(
-      "the ports and addresses of the restored Services could not be reserved; create no Service for three minutes",
+      "the ports and addresses of some Services could not be reserved; create no Service for three minutes",
     );
   for (const [{ name }, fate] of await readBack(cluster, results))
     call.reporter.lack(

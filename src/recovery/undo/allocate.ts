@@ -5,8 +5,9 @@ import { bytesOf } from "../../base/binary-string.ts";
 import { isRpcError } from "../../client/index.ts";
 import { ALLOCATION_KEYS, withAllocated } from "../../kubernetes/allocation.ts";
 import { locate } from "../../kubernetes/object-key.ts";
-import { StoredObject } from "../../kubernetes/stored-object.ts";
+import { isOpaqueObject, type Spec, StoredObject } from "../../kubernetes/stored-object.ts";
 import { readKeys } from "./read-back.ts";
+import { olderPairs } from "./read-surroundings.ts";
 import { restoreKey } from "./restore-key.ts";
 import type { Step } from "./undo-plan.ts";
 import { type Cluster, callOptions } from "./undo-request.ts";
@@ -16,14 +17,25 @@ const ATTEMPTS_MAX = 20;
 
 /**
  * Records the ports and addresses of restored Services as allocated, or the next Service could get them.
- * @returns false if that was not possible
+ * @returns false if that was not possible, as for an encrypted Service
  */
 export async function allocate(cluster: Cluster, written: readonly Step[]): Promise<boolean> {
-  const services = written.flatMap(({ name, action, before }) => {
-    const isService = action === "restore" && name.includes("/services/specs/");
-    const object = isService ? StoredObject.of(name, before?.value) : undefined;
-    return object === undefined ? [] : { root: locate(name)?.root, spec: object.spec };
-  });
+  const services: { root: string | undefined; spec: Spec }[] = [];
+  let isWhole = true;
+  const add = (name: string, value: Uint8Array): void => {
+    const object = StoredObject.of(name, value);
+    if (object !== undefined) services.push({ root: locate(name)?.root, spec: object.spec });
+    else if (isOpaqueObject(name, value)) isWhole = false;
+  };
+  for (const { name, action, before } of written) {
+    if (action !== "restore" || before === undefined) continue;
+    if (name.includes("/services/specs/")) add(name, before.value);
+    const root = locate(name)?.root;
+    // An earlier bitmap lacks the later Services, which may stay.
+    if (ALLOCATION_KEYS.some((key) => name === root + key))
+      for await (const pair of olderPairs(cluster, `${root}services/specs/`, Infinity))
+        add(...pair);
+  }
   const update = async (name: string, some: typeof services): Promise<boolean> => {
     const specs = some.map(({ spec }) => spec);
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -39,7 +51,7 @@ export async function allocate(cluster: Cluster, written: readonly Step[]): Prom
   try {
     for (const [root, some] of Map.groupBy(services, ({ root }) => root))
       for (const key of ALLOCATION_KEYS) if (!(await update(root + key, some))) return false;
-    return true;
+    return isWhole;
   } catch (error) {
     if (isRpcError(error, rpcErrors.permissionDenied)) return false;
     throw error;

@@ -98,6 +98,36 @@ test("the node port and the addresses of a restored Service are allocated again"
   ]);
 });
 
+/** A Service on the node port 30001, with the bitmap before and after its creation. */
+async function createdService() {
+  const { clientUrl, etcd } = await connected();
+  const ctl = await contextOf(`--endpoints=${clientUrl}`);
+  const [bitmap, key] = ["/registry/ranges/servicenodeports", "/registry/services/specs/a/web"];
+  const ports = (bits: number) =>
+    protobufObject("v1", "RangeAllocation", [2, "30000-32767"], [3, Uint8Array.of(bits)]);
+  const good = await etcd.put(bitmap, ports(1));
+  await etcd.put(bitmap, ports(3));
+  const spec = message([1, message([5, 30001])]);
+  await etcd.put(key, protobufObject("v1", "Service", [1, message([5, "u"])], [2, spec]));
+  return { ctl, etcd, good, bitmap, key };
+}
+
+test("an earlier bitmap does not free the node port of a Service that stays", async () => {
+  const { ctl, good, bitmap } = await createdService();
+  const { code } = await ctl(`undo --prefix /registry/ --to ${good} --until ${good + 1} --yes`);
+  expect(code).toBe(0);
+  expect((await ctl(`get ${bitmap} --decode k8s`)).stdout).toContain(`"data": "${btoa("\x03")}"`);
+});
+
+test("the undo says that it cannot reserve the ports of an encrypted Service", async () => {
+  const { ctl, etcd, key } = await createdService();
+  const last = await etcd.put(key, "k8s:enc:aescbc:v1:k:1");
+  await etcd.delete(key);
+  const { code, stderr } = await ctl(`undo --change ${last + 1} --yes`);
+  expect(stderr).toContain("could not be reserved");
+  expect(code).toBe(7);
+});
+
 test("no undo deletes a created object that has adopted an older one", async () => {
   const { clientUrl, etcd } = await connected();
   const ctl = await contextOf(`--endpoints=${clientUrl}`);
