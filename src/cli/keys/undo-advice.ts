@@ -5,7 +5,7 @@
 import { bytesOf } from "../../base/binary-string.ts";
 import { counted } from "../../base/counted.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
-import { ROUTINE_KEYS } from "../../kubernetes/object-key.ts";
+import { isEditable, ROUTINE_KEYS } from "../../kubernetes/object-key.ts";
 import { patternOf } from "../../recovery/undo/key-pattern.ts";
 import type { PrefixHistory } from "../../recovery/undo/prefix-history.ts";
 import type { Step } from "../../recovery/undo/undo-plan.ts";
@@ -28,6 +28,7 @@ export function doubtsOf(
     ...history.doubts,
     ...mistyped,
     ...(isGuess && differs ? otherWrites(query, history) : []),
+    ...(isGuess ? [] : routineMistake(query, history, steps)),
   ];
 }
 
@@ -90,6 +91,25 @@ function otherWrites(query: UndoQuery, { changes, targetRevision }: PrefixHistor
     `several writes follow that time, and the first, revision ${changes.untilRevision}, may not be the mistake.${largest} ` +
       `To revert the first, use --to ${targetRevision}, and to revert all, add --until latest. ` +
       `To list them, use: ${relatedCommand(query, words, query.selection.flags)}`,
+  ];
+}
+
+/** The API server renews leases all the time, and allocates the ports of a Service before it writes that. */
+function routineMistake(
+  { until, isDeletedOnly }: UndoQuery,
+  { changes }: PrefixHistory,
+  steps: readonly Step[],
+): string[] {
+  const isKubernetes = steps.some(({ name, now }) => now !== undefined && isEditable(name));
+  if (until !== undefined || isDeletedOnly || !isKubernetes) return [];
+  let next = Infinity;
+  for (const [name, { first, revision, isSelected }] of changes.keys)
+    if (isSelected && !ROUTINE_KEYS.test(name)) next = Math.min(next, first?.revision ?? revision);
+  if (next <= changes.untilRevision || next === Infinity) return [];
+  return [
+    `revision ${changes.untilRevision} is a routine write of Kubernetes, and may not be the mistake. ` +
+      `To revert the next write of an object, use --to ${next - 1}, and to revert the routine write, add --until ${changes.untilRevision}. ` +
+      "etcdx changes lists what people have changed",
   ];
 }
 

@@ -128,6 +128,15 @@ test("the undo says that it cannot reserve the ports of an encrypted Service", a
   expect(code).toBe(7);
 });
 
+test("a routine write of Kubernetes is not taken for the mistake", async () => {
+  const { ctl, etcd, good, key } = await createdService();
+  const { code, stderr } = await ctl(`undo --prefix /registry/ --to ${good} --yes`);
+  expect(code).toBe(1);
+  const [, to] = /use --to (\d+)/.exec(stderr) ?? [];
+  expect((await ctl(`undo --prefix /registry/ --to ${to} --yes`)).code).toBe(0);
+  expect(await etcd.get(key)).toBeUndefined();
+});
+
 test("no undo deletes a created object that has adopted an older one", async () => {
   const { clientUrl, etcd } = await connected();
   const ctl = await contextOf(`--endpoints=${clientUrl}`);
