@@ -79,7 +79,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release with a large store", () 
     ["release", `helm uninstall etcd && ${INSTALL_ROLLING}`],
     [
       "StatefulSet",
-      "helm template etcd deploy/helm/etcdx -s templates/statefulset.yaml | kubectl replace --force -f -",
+      "helm template etcd deploy/helm/etcdx --set updateStrategy=RollingUpdate -s templates/statefulset.yaml | kubectl replace --force -f -",
     ],
   ])("keeps its quorum when the %s is re-created", async (_, script) => {
     const uids = await Promise.all(PODS.map((pod) => release.uid(pod)));
