@@ -11,7 +11,11 @@ import { tempDir } from "../support/harness/temp-dir.ts";
 test.each([genuineCommand() ?? []].flat())(
   "--compare-hashes: a member with a value that $name has damaged is repaired without an alarm",
   async (etcd) => {
-    const args = ["--compact-hash-check-time=500ms", "--snapshot-count=2"];
+    const args = [
+      "--compact-hash-check-time=500ms",
+      "--snapshot-count=2",
+      "--snapshot-catchup-entries=1",
+    ];
     const cluster = await TestCluster.start([etcd, etcd, etcd], tempDir(), { args });
     onTestFinished(() => cluster.dispose());
     const key = "balance";
@@ -40,13 +44,38 @@ test.each([genuineCommand() ?? []].flat())(
 
     // It cannot rejoin while another member is down, and the quorum needs its vote.
     await cluster.kill(1);
-    await cluster.begin(2);
+    await cluster.begin(2, [
+      `--backup-dir=${tempDir()}`,
+      "--backup-interval=5s",
+      "--log-level=info",
+    ]);
     const put = () => cluster.ask(0, (client) => client.unary(KVService.put, { key: "other" }));
     await cluster.until("quorum", put);
     await expect.poll(() => valueAt(2).catch(String)).toContain("cannot read the data");
     const health = async () => (await fetch(`http://${cluster.endpoints[2]}/health`)).text();
     await expect.poll(health).toContain("differ from those of a majority");
+    const logged = (text: RegExp) =>
+      cluster.until(text.source, async () => damaged.process?.log.match(text)?.[0]);
+    expect(await logged(/(made|failed to make) a backup.*/)).toContain(
+      "differ from those of a majority",
+    );
+
+    // As the leader of a member that needs a snapshot, it would give its keys a majority.
+    for (let count = 0; count < 6; count++) await put();
+    await cluster.kill(0);
+    await cluster.begin(1);
+    expect(await logged(/(sent|failed to send) database snapshot.*/)).toContain(
+      "differ from those of a majority",
+    );
+    // A new process, since the failed transfer of the leadership delays its next one.
+    await Promise.all([cluster.kill(1), cluster.kill(2)]);
+    await Promise.all([cluster.begin(0), cluster.begin(2)]);
+    await cluster.until("an intact leader", async () => {
+      const status = await cluster.ask(0, (client) => client.unary(MaintenanceService.status, {}));
+      return status.leader === status.header?.memberId || undefined;
+    });
     await cluster.run(1);
+    expect(await valueAt(1)).toBe("VALUE-1000");
     await cluster.until("exit", async () => damaged.process?.hasExited || undefined);
 
     await cluster.run(2);

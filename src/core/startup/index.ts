@@ -19,7 +19,13 @@ export {
   type RecoveryPlan,
 } from "./recovery-plan.ts";
 export { areOthersQuorum, REJOIN_INTERVAL_SECONDS, REJOINS_PER_DAY_MAX } from "./rejoin.ts";
-export { canOthersServe, OUTVOTED_TEXT, type RepairView, repairStep } from "./repair.ts";
+export {
+  canOthersServe,
+  isOutvoted,
+  OUTVOTED_TEXT,
+  type RepairView,
+  repairStep,
+} from "./repair.ts";
 export { isSameOrigin, restoredClusterId } from "./restore.ts";
 export { isReplaced, startupStep } from "./startup.ts";
 export type { InitialCluster, LocalData, PeerReport, StartupStep } from "./startup-view.ts";

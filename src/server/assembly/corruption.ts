@@ -5,7 +5,7 @@ import { ETCD_VERSION, withoutPatch } from "../../api/versions.ts";
 import { CorruptionError } from "../../core/backend/index.ts";
 import type { Member } from "../../core/membership/index.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
-import { OUTVOTED_TEXT, type RepairView } from "../../core/startup/index.ts";
+import { isOutvoted, OUTVOTED_TEXT, type RepairView } from "../../core/startup/index.ts";
 import {
   CORRECTED_TEXT,
   lastCorruption,
@@ -32,11 +32,6 @@ const REWRITTEN_TEXT =
 const UNHEALTHY_TEXT =
   "requests fail because the store is corrupt; the other members can serve them";
 const OUTVOTED_UNHEALTHY_TEXT = `requests fail because the keys of this member ${OUTVOTED_TEXT}`;
-
-/** Whether the member runs with keys that a majority has contradicted, since it cannot rejoin yet. */
-export function isOutvoted({ backend }: Pick<Assembly, "backend">): boolean {
-  return backend.finding?.message.includes(OUTVOTED_TEXT) === true;
-}
 
 /** Reacts to corruption of the store, and exports the metrics. The result is not running yet. */
 export function watchStore(assembly: Assembly): Scrubber {
@@ -129,7 +124,7 @@ function storeRepair(assembly: Assembly, ended: () => void): StoreRepair {
     ended,
     surveyed: (canOthersServe) => {
       const failing = canOthersServe && failedReads.hasFailed ? UNHEALTHY_TEXT : undefined;
-      member.diskStall.corruption = isOutvoted(assembly) ? OUTVOTED_UNHEALTHY_TEXT : failing;
+      member.diskStall.corruption = isOutvoted(backend) ? OUTVOTED_UNHEALTHY_TEXT : failing;
     },
     survey,
     transferLeader: (to) => member.loop.transferLeader(to, config.electionTimeoutMs),
