@@ -18,7 +18,8 @@ import { BLOCKS, writeRevision } from "./data.ts";
 import { hash, JOBS, type Job, type Known, list } from "./jobs.ts";
 
 const FOLLOWER = 2;
-const WRITES_PER_ROUND = 16;
+const ANY_KEY = { key: Uint8Array.of(0) };
+const WRITES_PER_ROUND = 12;
 const JOB_PERCENT = 45;
 /** It pauses after each slice, and a busy machine has short slices. */
 const COMPACTION_MS_MAX = 180_000;
@@ -81,30 +82,23 @@ class Run {
   }
 
   async caughtUp(): Promise<void> {
-    const request = { key: Uint8Array.of(0) };
-    const read = () => this.#clients[1].unary(KVService.range, request);
-    await this.#cluster.until("catch-up", read);
+    await this.#cluster.until("catch-up", () => this.#clients[1].unary(KVService.range, ANY_KEY));
   }
 
   async round(): Promise<void> {
     const [[leader, follower], known, random] = [this.#clients, this.#known, this.#random];
-    await this.#cluster.lead(0);
+    await this.#restartLeader();
     known.compactRevision = known.revision - 1;
     const physical = { revision: known.compactRevision, physical: true };
     const compaction = this.#attempt("compaction", () =>
       follower.unary(KVService.compact, physical, { deadlineMs: COMPACTION_MS_MAX }),
     );
-    const old = { key: Uint8Array.of(0), serializable: true, revision: known.compactRevision - 1 };
+    const old = { ...ANY_KEY, serializable: true, revision: known.compactRevision - 1 };
     const isCompacted = () => follower.unary(KVService.range, old).then(() => undefined, String);
     await this.#cluster.until("compaction", isCompacted);
     await hash(leader, known);
     await this.#cluster.cutOff(FOLLOWER);
-    await this.write(WRITES_PER_ROUND / 2);
-    const sender = this.#cluster.member(0).process;
-    sender?.clearLog();
-    await this.write(WRITES_PER_ROUND / 2);
-    const isTrimmed = async () => sender?.log.includes("saved snapshot to disk") || undefined;
-    await this.#cluster.until("short log", isTrimmed);
+    await this.write(WRITES_PER_ROUND);
     // The snapshot then also removes the revisions that the jobs are reading.
     if (random.chance(30)) await leader.unary(KVService.compact, { revision: known.revision - 2 });
 
@@ -123,6 +117,15 @@ class Run {
     for (const client of this.#clients) await hash(client, known);
     await list(follower, known);
     this.#readLog();
+  }
+
+  /** A member that has sent a snapshot keeps its log for the next 30 s, and so would send no other. */
+  async #restartLeader(): Promise<void> {
+    await this.#cluster.lead(1);
+    await this.#cluster.kill(0);
+    await this.#cluster.run(0);
+    await this.#cluster.lead(0);
+    await this.#cluster.until("connection", () => this.#clients[0].unary(KVService.range, ANY_KEY));
   }
 
   /** A job may fail with the error of a server, but must neither hang nor be wrong. */
@@ -196,9 +199,8 @@ export async function runSnapshots(options: SnapshotRunOptions): Promise<Map<str
   try {
     await run.write(BLOCKS + WRITES_PER_ROUND);
     await run.caughtUp();
-    // A round has no snapshot if the leader has trimmed its log too early.
     for (let round = 0; (run.counts.get("snapshots") ?? 0) < snapshots; round++) {
-      assert(round < 10 * snapshots, "the partitions cause too few snapshots");
+      assert(round < 2 * snapshots, "the partitions cause too few snapshots");
       await run.round();
     }
     await checkFollower(cluster, backups, join(directory, "restored"));
