@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A cluster that has replaced the archived one, and lacks its later writes. It often has the same cluster ID
-// and revisions. `--deleted` must bring back the keys of any target, and no other undo may write.
+// and revisions. `--deleted` must bring back the keys of any target, and no other undo may write,
+// unless the successor has all of the archive from the target up to a gap, and so continues that part.
 
 import { cpSync } from "node:fs";
 import { join } from "node:path";
@@ -58,10 +59,13 @@ export class Successor {
   readonly #given: Succession;
   readonly #server: ServerProcess;
   readonly #client: GrpcClient;
+  /** The last revision that it shares with the archived cluster. */
+  readonly #shared: number;
   #timeline: string[] = [];
   #values = 0;
 
-  private constructor(given: Succession, server: ServerProcess) {
+  private constructor(given: Succession, server: ServerProcess, shared: number) {
+    this.#shared = shared;
     this.#given = given;
     this.#server = server;
     this.#client = new GrpcClient(server.endpoint);
@@ -73,7 +77,7 @@ export class Successor {
     const { random, last } = given;
     const { command, dataDir, args, revision } = await prepare(loss, given);
     const server = await ServerProcess.start(command, { dataDir, args: [...FAST, ...args] });
-    const successor = new Successor(given, server);
+    const successor = new Successor(given, server, revision);
     const current = await successor.#write(random.pick([0, 5, last - revision + 10]), 0);
     if (current > 0 && random.chance(30))
       await successor.#client.unary(KVService.compact, { revision: current, physical: true });
@@ -103,11 +107,20 @@ export class Successor {
     }
     const revision = Number(/hanges after revision (\d+)/.exec(stdout)?.[1]);
     if (typeof target === "number") expect.soft(revision, about).toBe(target);
-    expect
-      .soft([isDeletedOnly, after], about)
-      .toEqual([true, { ...history.keysAt(revision), ...before }]);
+    const earlier = history.keysAt(revision);
+    if (isDeletedOnly) expect.soft(after, about).toEqual({ ...earlier, ...before });
+    else {
+      const reachesGap = this.#reachesGap(revision);
+      expect.soft([flags, reachesGap, after], about).toEqual([["--until=latest"], true, earlier]);
+    }
     targets.counts.exact++;
     await this.#write(10, 80);
+  }
+
+  #reachesGap(from: number): boolean {
+    for (let revision = from; revision <= this.#shared; revision++)
+      if (!this.#given.targets.isListed(revision + 1)) return true;
+    return false;
   }
 
   /** With another cluster ID, the first attempt fails and names the timeline. */
