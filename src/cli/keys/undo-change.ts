@@ -21,6 +21,7 @@ import { readKeys } from "../../recovery/undo/read-back.ts";
 import { olderPairs } from "../../recovery/undo/read-surroundings.ts";
 import { expiredAmong } from "../../recovery/undo/read-undo.ts";
 import { isWrite } from "../../recovery/undo/undo-plan.ts";
+import type { Cluster } from "../../recovery/undo/undo-request.ts";
 import { CHANGED } from "../../recovery/undo/write-plan.ts";
 import type { Call } from "../command.ts";
 import { openSession, type Session } from "../connect.ts";
@@ -74,14 +75,8 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
       doubts.push(
         `the change has no key under ${printable(prefix)}, or none that the selection includes`,
       );
-    const parts = values.changed("change")
-      ? await separateActions(change, (folder) => olderPairs(cluster, folder, change.first))
-      : [];
-    const selected = parts
-      .map((names) => names.filter((name) => touches.has(name)))
-      .filter((names) => names.length > 0);
-    const mixed =
-      selected.length > 1 ? [mixedText({ call, session }, change, selected, prefix)] : [];
+    const parts = values.changed("change") ? await selectedParts(cluster, change, touches) : [];
+    const mixed = parts.length > 1 ? [mixedText({ call, session }, change, parts, prefix)] : [];
     const later = gaps.filter(({ revision }) => revision >= change.first).map(({ text }) => text);
     const left = change.touches.size - touches.size;
     const title = values.changed("change")
@@ -113,6 +108,20 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
         );
   }).finally(() => records.flush());
   return ExitCode.success;
+}
+
+/** The selected keys of each action that the change may consist of. */
+async function selectedParts(
+  cluster: Cluster,
+  change: Change,
+  selected: ReadonlyMap<string, unknown>,
+): Promise<string[][]> {
+  const parts = await separateActions(change, (folder) =>
+    olderPairs(cluster, folder, change.first),
+  );
+  return parts
+    .map((names) => names.filter((name) => selected.has(name)))
+    .filter((names) => names.length > 0);
 }
 
 function mixedText(
