@@ -3,16 +3,13 @@
 // The programs of this checkout and of the last release, for tests of an upgrade and a rollback.
 
 import { join } from "node:path";
-import { orLeftOut } from "../support/harness/left-out.ts";
 
 const previousDir = process.env["PREVIOUS_RELEASE"];
 export const PREVIOUS: string = join(previousDir ?? "", "bin/etcdx");
 export const CURRENT: string = join(import.meta.dirname, "../../bin/etcdx");
 
-export function hasPrevious(): boolean {
-  const need = "PREVIOUS_RELEASE=DIR names a built checkout of the last release";
-  return orLeftOut(previousDir !== undefined, need);
-}
+export const hasPrevious: boolean = previousDir !== undefined;
+export const NO_PREVIOUS = "PREVIOUS_RELEASE=DIR names a built checkout of the last release";
 
 /** Each release opens a directory that the other has closed, and one that it has left in a crash. */
 export const RUNS = [

@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterLoad } from "../../support/harness/cluster-load.ts";
+import { orLeftOut } from "../../support/harness/left-out.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
-import { CURRENT, hasPrevious, PREVIOUS, RUNS } from "../both-releases.ts";
+import { CURRENT, hasPrevious, NO_PREVIOUS, PREVIOUS, RUNS } from "../both-releases.ts";
 import { writeSome } from "../member-swap.ts";
 import { ETCD } from "../observer/observed-cluster.ts";
 import { RecordedCluster, stateOf } from "./recorded-cluster.ts";
@@ -32,7 +33,7 @@ async function underLoad() {
   return { recorded, run };
 }
 
-test.runIf(hasPrevious())(
+test.runIf(orLeftOut(hasPrevious, NO_PREVIOUS))(
   "it is upgraded and rolled back under load, without a gap",
   LONG,
   async () => {
@@ -44,7 +45,7 @@ test.runIf(hasPrevious())(
   },
 );
 
-test.runIf(hasPrevious())(
+test.runIf(orLeftOut(hasPrevious, NO_PREVIOUS))(
   "with recipients, a rollback needs the WAL moved away",
   LONG,
   async () => {

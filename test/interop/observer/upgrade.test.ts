@@ -5,9 +5,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterLoad } from "../../support/harness/cluster-load.ts";
+import { orLeftOut } from "../../support/harness/left-out.ts";
 import { readMetric } from "../../support/harness/metrics.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
-import { CURRENT, hasPrevious, PREVIOUS, RUNS } from "../both-releases.ts";
+import { CURRENT, hasPrevious, NO_PREVIOUS, PREVIOUS, RUNS } from "../both-releases.ts";
 import { problemsOf, writeSome } from "../member-swap.ts";
 import { ETCD, ObservedCluster } from "./observed-cluster.ts";
 
@@ -22,7 +23,7 @@ async function restoredHash(program: string, backups: string): Promise<number> {
   return JSON.parse((await util("hashkv", "--write-out=json")).stdout).hash;
 }
 
-test.runIf(hasPrevious())(
+test.runIf(orLeftOut(hasPrevious, NO_PREVIOUS))(
   "an observer is upgraded and rolled back under load, and keeps its evidence and its archive",
   { timeout: 600_000 },
   async () => {
