@@ -101,8 +101,9 @@ async function runLocked(
     ETCD_LOCK_KEY: Buffer.from(key).toString(),
     ETCD_LOCK_REV: String(header?.revision ?? 0),
   };
+  const inherited = programEnvironment(call);
   // With etcdctl, the variables of an outer lock replace those of this one.
-  const variables = { ...own, ...programEnvironment(call), ...(!call.program.isExact && own) };
+  const variables = call.program.isExact ? { ...own, ...inherited } : { ...inherited, ...own };
   // etcdctl lets the command go on, although another client may have the lock.
   const lost = call.program.isExact === true ? undefined : lease.lost;
   let isLost = false;
