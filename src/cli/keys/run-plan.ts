@@ -40,9 +40,10 @@ export interface PlanRun {
 export async function runPlan(run: PlanRun, given: readonly Step[]): Promise<readonly Step[]> {
   const { call, cluster, records } = run;
   const { values, reporter } = call;
-  let steps = planObjects(given, await readSurroundings(cluster, given), Date.now());
+  const around = await readSurroundings(cluster, given);
+  let steps = planObjects(given, around, Date.now());
   await preview(run, steps);
-  const doubts = run.doubts(steps);
+  const doubts = [...run.doubts(steps), ...around.doubts];
   if (doubts.length > 0 && !values.bool("force")) writeRecords(records, steps, true);
   records.flush();
   reporter.doubt(...doubts);

@@ -7,7 +7,7 @@ import { ALLOCATION_KEYS, withAllocated } from "../../kubernetes/allocation.ts";
 import { locate } from "../../kubernetes/object-key.ts";
 import { isOpaqueObject, type Spec, StoredObject } from "../../kubernetes/stored-object.ts";
 import { readKeys } from "./read-back.ts";
-import { olderPairs } from "./read-surroundings.ts";
+import { list } from "./read-surroundings.ts";
 import { restoreKey } from "./restore-key.ts";
 import type { Step } from "./undo-plan.ts";
 import { type Cluster, callOptions } from "./undo-request.ts";
@@ -27,14 +27,12 @@ export async function allocate(cluster: Cluster, written: readonly Step[]): Prom
     if (object !== undefined) services.push({ root: locate(name)?.root, spec: object.spec });
     else if (isOpaqueObject(name, value)) isWhole = false;
   };
+  const rewound = new Set<string | undefined>();
   for (const { name, action, before } of written) {
     if (action !== "restore" || before === undefined) continue;
     if (name.includes("/services/specs/")) add(name, before.value);
     const root = locate(name)?.root;
-    // An earlier bitmap lacks the later Services, which may stay.
-    if (ALLOCATION_KEYS.some((key) => name === root + key))
-      for await (const pair of olderPairs(cluster, `${root}services/specs/`, Infinity))
-        add(...pair);
+    if (ALLOCATION_KEYS.some((key) => name === root + key)) rewound.add(root);
   }
   const update = async (name: string, some: typeof services): Promise<boolean> => {
     const specs = some.map(({ spec }) => spec);
@@ -49,6 +47,9 @@ export async function allocate(cluster: Cluster, written: readonly Step[]): Prom
     return false;
   };
   try {
+    // An earlier bitmap lacks the later Services, which may stay.
+    for (const root of rewound)
+      for (const pair of await list(cluster, `${root}services/specs/`, false)) add(...pair);
     for (const [root, some] of Map.groupBy(services, ({ root }) => root))
       for (const key of ALLOCATION_KEYS) if (!(await update(root + key, some))) return false;
     return isWhole;

@@ -23,11 +23,14 @@ import { readAdoptions } from "./read-adoptions.ts";
 import { isWrite, type Step } from "./undo-plan.ts";
 import { type Cluster, callOptions } from "./undo-request.ts";
 
+const DEPENDENTS_DENIED =
+  "cannot check which other objects Kubernetes would delete: permission denied; repeat this as a user who may read all keys";
+
 /** Reads only what the steps need. What the user may not read stays unknown. */
 export async function readSurroundings(
   cluster: Cluster,
   steps: readonly Step[],
-): Promise<Surroundings> {
+): Promise<Surroundings & { readonly doubts: readonly string[] }> {
   const [probed, listed, serviceLists] = [new Set<string>(), new Set<string>(), new Set<string>()];
   const [owned, defined, claimed] = [[] as string[], new Set<string>(), new Set<string>()];
   for (const { name, action, before, now } of steps.filter(isWrite)) {
@@ -50,14 +53,16 @@ export async function readSurroundings(
     const volume = volumeKey(root, object);
     if (volume !== undefined) claimed.add(volume);
   }
+  const adopted = await unlessDenied(readAdoptions(cluster, steps));
   const found = {
+    doubts: adopted ? [] : [DEPENDENTS_DENIED],
     absent: new Set<string>(),
     contents: new Map<string, string[]>(),
     ownerless: await ownerlessUnder(cluster, owned),
     services: new Map<string, StoredObject>(),
     volumes: new Map<string, StoredObject>(),
     definitions: new Map<string, StoredObject>(),
-    adopted: (await unlessDenied(readAdoptions(cluster, steps))) ?? new Map(),
+    adopted: adopted ?? new Map(),
   };
   for (const name of [...defined, ...claimed]) {
     const pairs = (await unlessDenied(get(cluster, name, false)))?.kvs;
@@ -98,27 +103,24 @@ function get(cluster: Cluster, name: string, countOnly: boolean) {
   return cluster.client.call(KVService.range, { key: bytesOf(name), countOnly }, options);
 }
 
-async function list({ client, patienceMs }: Cluster, prefix: string, namesOnly: boolean) {
-  const range = prefixRange(prefix);
+async function* pairsUnder({ client, patienceMs }: Cluster, prefix: string, namesOnly: boolean) {
+  const range = prefixRange(decodeBytes(bytesOf(prefix)));
   const source = await clusterSource({ client, patienceMs, range, revision: 0 });
+  for await (const kvs of source.pieces(range, namesOnly)) yield* kvs;
+}
+
+export async function list(cluster: Cluster, prefix: string, namesOnly: boolean) {
   const pairs: [string, Uint8Array][] = [];
-  for await (const kvs of source.pieces(range, namesOnly))
-    for (const { key, value } of kvs) pairs.push([binaryString(key), copyBytes(value)]);
+  for await (const { key, value } of pairsUnder(cluster, prefix, namesOnly))
+    pairs.push([binaryString(key), copyBytes(value)]);
   return pairs;
 }
 
 /** The pairs under a prefix that were created before a revision. Those that the user may not read count as one. */
-export async function* olderPairs(
-  { client, patienceMs }: Cluster,
-  prefix: string,
-  revision: number,
-) {
-  const range = prefixRange(decodeBytes(bytesOf(prefix)));
+export async function* olderPairs(cluster: Cluster, prefix: string, revision: number) {
   try {
-    const source = await clusterSource({ client, patienceMs, range, revision: 0 });
-    for await (const kvs of source.pieces(range, false))
-      for (const { key, value, createRevision } of kvs)
-        if (createRevision < revision) yield [binaryString(key), value] as const;
+    for await (const { key, value, createRevision } of pairsUnder(cluster, prefix, false))
+      if (createRevision < revision) yield [binaryString(key), value] as const;
   } catch (error) {
     if (!isRpcError(error, rpcErrors.permissionDenied)) throw error;
     yield [prefix, new Uint8Array()] as const;

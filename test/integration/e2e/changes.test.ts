@@ -24,6 +24,15 @@ async function contextOf(...flags: readonly string[]) {
   return ctl;
 }
 
+async function addUser(ctl: Awaited<ReturnType<typeof contextOf>>, ...prefixes: string[]) {
+  for (const line of [
+    ...["user add root:pw", "user grant-role root root", "user add ann:pw", "role add some"],
+    ...prefixes.map((prefix) => `role grant-permission some --prefix readwrite ${prefix}`),
+    ...["user grant-role ann some", "auth enable"],
+  ])
+    expect((await ctl(line)).code).toBe(0);
+}
+
 test("a change is listed, reverted and taken back, and a later write stays", async () => {
   const { clientUrl, etcd, values } = await connected();
   const ctl = await contextOf(`--endpoints=${clientUrl}`);
@@ -109,7 +118,7 @@ async function createdService() {
   await etcd.put(bitmap, ports(3));
   const spec = message([1, message([5, 30001])]);
   await etcd.put(key, protobufObject("v1", "Service", [1, message([5, "u"])], [2, spec]));
-  return { ctl, etcd, good, bitmap, key };
+  return { ctl, clientUrl, etcd, good, bitmap, key };
 }
 
 test("an earlier bitmap does not free the node port of a Service that stays", async () => {
@@ -117,6 +126,19 @@ test("an earlier bitmap does not free the node port of a Service that stays", as
   const { code } = await ctl(`undo --prefix /registry/ --to ${good} --until ${good + 1} --yes`);
   expect(code).toBe(0);
   expect((await ctl(`get ${bitmap} --decode k8s`)).stdout).toContain(`"data": "${btoa("\x03")}"`);
+});
+
+test("a user who may not read the other objects is told what could not be checked", async () => {
+  const { ctl, clientUrl, good, key } = await createdService();
+  await addUser(ctl, "/registry/ranges/", key);
+  const login = `--endpoints=${clientUrl} --user=ann:pw`;
+  const undo = `undo --to ${good} --yes ${login} --until`;
+  const bitmap = await ctl(`${undo} ${good + 1} --prefix /registry/ranges/`);
+  expect([bitmap.code, bitmap.stderr]).toEqual([7, expect.stringContaining("not be reserved")]);
+  const service = await ctl(`${undo} ${good + 2} --prefix ${key}`);
+  expect(service.stderr).toContain("cannot check which other objects Kubernetes would delete");
+  expect(service.code).toBe(1);
+  expect((await ctl(`get ${key} ${login}`)).stdout).toContain(key);
 });
 
 test("the undo says that it cannot reserve the ports of an encrypted Service", async () => {
