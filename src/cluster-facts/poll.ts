@@ -50,6 +50,8 @@ interface Address {
   status: StatusResponse | undefined;
   problem: string;
   failure?: EndpointFacts["failure"];
+  /** See `EndpointFacts`. */
+  behind?: Address | undefined;
   /** Whether a request is in flight; there is at most one. */
   isAsked: boolean;
 }
@@ -148,11 +150,11 @@ export class Poll {
   }
 
   #factsOf(address: Address): EndpointFacts | [] {
-    const { endpoint, status, problem, failure } = address;
+    const { status, problem, failure, behind } = address;
     if (status === undefined && problem === "") return [];
     const advertiser = this.#state.members.find((member) => this.#advertises(member, address));
     return {
-      url: withoutCredentials(escapeForScreen(endpoint)),
+      url: urlOf(address),
       isGiven: this.#given.includes(address),
       advertiser: advertiser?.id.toString(16),
       problem: withoutCredentials(problem),
@@ -160,6 +162,7 @@ export class Poll {
       clusterId: status?.header?.clusterId.toString(16),
       memberId: status?.header?.memberId.toString(16),
       leader: status?.leader ? status.leader.toString(16) : undefined,
+      behind: status && behind && urlOf(behind),
     };
   }
 
@@ -245,10 +248,12 @@ export class Poll {
     try {
       // The first call includes connecting, so it does not measure the member's latency.
       if (!address.status) await address.client.call(MaintenanceService.status, {}, { deadlineMs });
+      const earlier = new Map(this.#up.map((one) => [one, one.status?.header]));
       const startMs = performance.now();
       const status = await address.client.call(MaintenanceService.status, {}, { deadlineMs });
       const answerMs = performance.now() - startMs;
-      Object.assign(address, { status, problem: "", failure: undefined });
+      const behind = aheadOf(address, status.header, earlier);
+      Object.assign(address, { status, problem: "", failure: undefined, behind });
       if (!this.#up.includes(address))
         return this.#lose(address, before, "another cluster responds at its address");
       this.#state.answered(status.header?.memberId ?? 0n, status, answerMs, Date.now());
@@ -314,6 +319,24 @@ export class Poll {
     for (const { id, metrics, atMs } of byId.values()) this.#state.measured(id, metrics, atMs);
     this.#state.history.add(this.#state.members, this.#state.revision, Date.now());
   }
+}
+
+const urlOf = ({ endpoint }: Address): string => withoutCredentials(escapeForScreen(endpoint));
+
+/**
+ * The revision of one server never falls, so another address that has reported a higher one for the same
+ * member leads to another server. Only a restart can lower it, which the address's own last response shows.
+ */
+function aheadOf(
+  address: Address,
+  now: StatusResponse["header"],
+  earlier: ReadonlyMap<Address, StatusResponse["header"]>,
+): Address | undefined {
+  const own = earlier.get(address);
+  if (!now || own?.memberId !== now.memberId || own.revision > now.revision) return undefined;
+  return [...earlier].find(
+    ([, other]) => other?.memberId === now.memberId && other.revision > now.revision,
+  )?.[0];
 }
 
 const isRejection = (error: unknown): error is RpcError =>

@@ -77,6 +77,18 @@ function rivalLeaders(facts: Facts, ids: ReadonlySet<string | undefined>): Outco
   };
 }
 
+/** Servers that were founded with the same flags, or on copies of one disk, have the same IDs. */
+function twinServers({ url, behind = "", memberId }: EndpointFacts): Outcome {
+  return {
+    severity: "critical",
+    summary: "two servers with different data have the same IDs",
+    evidence: `${url} and ${behind} respond as member ${memberId}, but ${url} has an older revision`,
+    advice: "If they should be one cluster, this is a split brain. To compare them:",
+    command: statusAt([url, behind]),
+    page: "clusters.md#split-brain",
+  };
+}
+
 export const oneCluster: Rule = (facts) => {
   if (facts.endpoints === undefined) return skipped("the endpoints were not recorded");
   const responses = responsesOf(facts);
@@ -87,6 +99,8 @@ export const oneCluster: Rule = (facts) => {
   const leaders = new Set(leading.map(({ leader }) => leader));
   if (groups.size < 2 && areSeparate(facts, leaders))
     groups = Map.groupBy(leading, ({ leader }) => `leader ${leader}`);
+  const twin = responses.find(({ behind }) => behind !== undefined);
+  if (groups.size < 2 && twin) return twinServers(twin);
   if (groups.size < 2) return rivalLeaders(facts, leaders);
   const urlsOf = (group: readonly EndpointFacts[]): string[] => group.map(({ url }) => url);
   return {

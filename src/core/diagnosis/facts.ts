@@ -153,6 +153,8 @@ const endpoint = object({
   clusterId: optional(text),
   memberId: optional(text),
   leader: optional(text),
+  /** An address with the same IDs, which had responded with a higher revision before this one was asked. */
+  behind: optional(text),
 });
 
 /** Requests and bytes per second, and the share of the cost of all requests. */

@@ -42,6 +42,18 @@ test("a report has no secret, writes nothing, and is the same from its bundle", 
   expect(await doctor(`--endpoints=${clientUrl}`, "--user=root:wrong")).toMatchObject({ code: 3 });
 });
 
+test("two servers with the same IDs are a split brain, and two names of one server are not", async () => {
+  const peer = "http://127.0.0.1:1";
+  const flags = [`--initial-advertise-peer-urls=${peer}`, `--initial-cluster=default=${peer}`];
+  const twin = () => startMember(...flags, "--rejoin=false");
+  const [one, other] = [await twin(), await twin()];
+  await put(one.client, "k", "v");
+  const twins = await doctor(`--endpoints=${one.clientUrl},${other.clientUrl}`);
+  expect([twins.code, twins.stdout]).toEqual([2, expect.stringContaining("have the same IDs")]);
+  const alias = one.clientUrl.replace("127.0.0.1", "localhost");
+  expect((await doctor(`--endpoints=${one.clientUrl},${alias}`)).stdout).not.toContain("same IDs");
+});
+
 test("it names a hung member, and the way out without a quorum", async () => {
   const cluster = await TestCluster.start([ownServer(), ownServer(), ownServer()], tempDir(), {
     hasDefaultTimeouts: true,

@@ -136,6 +136,7 @@ export function degradedCluster(): ClusterState {
   const ids = {
     advertiser: undefined,
     failure: undefined,
+    behind: undefined,
     clusterId: "1",
     memberId: idOf(3).toString(16),
     leader: undefined,

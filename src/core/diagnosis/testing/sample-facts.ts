@@ -21,6 +21,7 @@ export function response(id: string, change: Partial<EndpointFacts> = {}): Endpo
     isGiven: true,
     problem: "",
     failure: undefined,
+    behind: undefined,
     ...ids,
     ...change,
   };
