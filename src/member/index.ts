@@ -13,6 +13,7 @@ export {
   type InitialMember,
 } from "./identity.ts";
 export { positionInLog } from "./log-position.ts";
+export { isMarkedOutvoted, OUTVOTED_TEXT, outvotedError } from "./outvoted.ts";
 export {
   decodeOrigin,
   isOriginRecord,

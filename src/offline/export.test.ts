@@ -7,7 +7,7 @@ import { type Fault, FaultyDisk } from "../../test/support/harness/faulty-disk.t
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { sampleOf } from "../../test/support/harness/thorough.ts";
 import { OperatingError } from "../base/operating-error.ts";
-import { dataPaths } from "../member/index.ts";
+import { dataPaths, OUTVOTED_TEXT } from "../member/index.ts";
 import { FileLock } from "../platform/file-lock.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { describeFailure } from "../store-conversion/describe-failure.ts";
@@ -60,6 +60,13 @@ test("an export refuses a target that holds something, and a member that is in u
   const lock = await FileLock.acquire(join(member, "member"));
   expect(await refusal(folder)).toContain(`in use by process ${process.pid}`);
   await lock.release();
+});
+
+test("an export refuses keys that a majority has contradicted", async () => {
+  const folder = tempDir();
+  await restored(join(folder, "member"), "etcdx");
+  writeFileSync(join(folder, "member/member/corrupt"), `its keys ${OUTVOTED_TEXT}\n`);
+  expect(await refusal(folder)).toContain(OUTVOTED_TEXT);
 });
 
 test("an export refuses a store that is cut short or none at all", async () => {

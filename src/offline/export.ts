@@ -5,13 +5,14 @@ import type { Disk } from "../base/contracts/disk.ts";
 import { OperatingError } from "../base/operating-error.ts";
 import { QUOTA_BYTES_DEFAULT } from "../core/quota/index.ts";
 import { Wal } from "../core/wal/index.ts";
-import { type DataPaths, dataPaths } from "../member/index.ts";
+import { type DataPaths, dataPaths, isMarkedOutvoted, OUTVOTED_TEXT } from "../member/index.ts";
 import { lockMemberDirectory } from "../platform/data-directory-lock.ts";
 import { describeFailure, type Spelling } from "../store-conversion/describe-failure.ts";
 import { StoppedError } from "../store-conversion/work-thread.ts";
 import { type BuildHooks, buildInWorker } from "./build/build-in-worker.ts";
 import { membersIn } from "./build/store-database.ts";
 import type { StorageVersion } from "./build/version-edits.ts";
+import { REMEDY_OUTVOTED } from "./finding.ts";
 import { requireOneState } from "./one-state.ts";
 import { isEmptyOrAbsent, type RestoreRequest, restoreSnapshot } from "./restore.ts";
 import { UnfinishedDirectory } from "./unfinished-directory.ts";
@@ -98,6 +99,9 @@ function checkSource(disk: Disk, from: DataPaths, { dataDir, isWithoutLog }: Exp
     );
   }
   requireOneState(disk, from);
+  // etcd would serve them.
+  if (isMarkedOutvoted(disk, from.member))
+    throw new OperatingError(`the keys in ${dataDir} ${OUTVOTED_TEXT}; ${REMEDY_OUTVOTED}`);
   if (isWithoutLog || Wal.exists(disk, from.wal)) return;
   throw new OperatingError(
     `no WAL in ${from.wal}; set --wal-dir as for the server or, if the WAL is lost, ` +

@@ -28,6 +28,8 @@ export class CorruptionError extends Error {
   isInValue: boolean;
   /** Intact pages of the index and of the rows disagree. Either of the two may be wrong. */
   isMismatch = false;
+  /** A majority of the members has other keys. */
+  isOutvoted = false;
   /** The message with file and remedy, once the member has reported it. */
   report: string | undefined;
   /** Set by a scan that has failed at a large value: its key, and its last bytes if those are intact. */

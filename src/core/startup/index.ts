@@ -21,8 +21,6 @@ export {
 export { areOthersQuorum, REJOIN_INTERVAL_SECONDS, REJOINS_PER_DAY_MAX } from "./rejoin.ts";
 export {
   canOthersServe,
-  isOutvoted,
-  OUTVOTED_TEXT,
   type RepairView,
   repairStep,
 } from "./repair.ts";

@@ -8,14 +8,6 @@ import { majorityOf } from "../../base/majority.ts";
 import type { Member } from "../membership/index.ts";
 import { areOthersQuorum, rejoinLimit } from "./rejoin.ts";
 
-/** Part of the report of a member whose pages are intact, but whose keys are not those of the others. */
-export const OUTVOTED_TEXT = "differ from those of a majority of the members";
-
-/** Whether a member runs with keys that a majority has contradicted, since it cannot rejoin yet. */
-export function isOutvoted({ finding }: { readonly finding: Error | undefined }): boolean {
-  return finding?.message.includes(OUTVOTED_TEXT) === true;
-}
-
 export interface RepairView {
   readonly ownId: bigint;
   /** 0 if there is none. */

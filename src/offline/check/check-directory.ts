@@ -7,9 +7,10 @@ import { OperatingError } from "../../base/operating-error.ts";
 import { CorruptionError, type LmdbFile } from "../../core/backend/index.ts";
 import { parseDatabaseFileName } from "../../core/snap/index.ts";
 import { completeLog } from "../../core/wal/index.ts";
+import { isMarkedOutvoted, OUTVOTED_TEXT } from "../../member/index.ts";
 import { checkDerivedTables } from "../../store-conversion/index.ts";
 import { attempt } from "../disk-problem.ts";
-import { Findings, REMEDY_RESTORE, remedyFor } from "../finding.ts";
+import { Findings, REMEDY_OUTVOTED, REMEDY_RESTORE, remedyFor } from "../finding.ts";
 import { MissingRows } from "../salvage/missing-rows.ts";
 import { memberPaths, refuseRunning, segmentsIn } from "../wal/member-paths.ts";
 import { checkSnapFiles } from "../wal/snapshots.ts";
@@ -61,6 +62,11 @@ export async function checkDirectory(where: WalLocation): Promise<DirectoryCheck
   const newest = survey === undefined ? undefined : checkSnapFiles(disk, snap, survey, findings);
   const received = receivedIn(disk, snap, findings);
   const store = await checkStore(disk, snap, { survey, newest, received }, findings);
+  if (
+    store !== undefined &&
+    readable(findings, member, () => attempt(() => isMarkedOutvoted(disk, member)))
+  )
+    findings.error(store.path, `its keys ${OUTVOTED_TEXT}`, REMEDY_OUTVOTED);
   return { findings, survey, store };
 }
 

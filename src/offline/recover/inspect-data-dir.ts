@@ -12,9 +12,15 @@ import {
   storedState,
   unlessUnreadable,
 } from "../../core/backend/index.ts";
-import { compareEnds, type EntryId, endOf, OUTVOTED_TEXT } from "../../core/startup/index.ts";
+import { compareEnds, type EntryId, endOf } from "../../core/startup/index.ts";
 import { type LogRun, readRuns } from "../../core/wal/index.ts";
-import { dataPaths, originPath, readOrigin } from "../../member/index.ts";
+import {
+  dataPaths,
+  isMarkedOutvoted,
+  OUTVOTED_TEXT,
+  originPath,
+  readOrigin,
+} from "../../member/index.ts";
 import { checkDerivedTables } from "../../store-conversion/index.ts";
 import { bigEndian } from "../check/check-position.ts";
 import {
@@ -29,8 +35,6 @@ import { Findings } from "../finding.ts";
 import { memberPaths, refuseRunning, segmentsIn } from "../wal/member-paths.ts";
 import { surveyWal } from "../wal/survey.ts";
 import type { WalLocation } from "../wal/verify.ts";
-
-const OUTVOTED = new RegExp(`(${OUTVOTED_TEXT})`);
 
 /** A store of etcdx, or database of etcd, with its last applied entry. */
 export interface FoundStore extends EntryId {
@@ -119,7 +123,7 @@ async function storesIn(disk: Disk, snap: string, findings: Findings): Promise<F
     if (name.endsWith(".snap.db")) return join(snap, name);
     return name.startsWith("store.received-") ? join(snap, name, "data.mdb") : [];
   });
-  const isOutvoted = matchIn(disk, join(snap, "..", "corrupt"), OUTVOTED) !== undefined;
+  const isOutvoted = unlessUnreadable(() => isMarkedOutvoted(disk, join(snap, "..")));
   const stores: FoundStore[] = [];
   for (const path of own === undefined ? received : [own, ...received]) {
     const count = stores.length;

@@ -2,10 +2,10 @@
 
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../api/gen/etcdserverpb.ts";
 import { ETCD_VERSION, withoutPatch } from "../../api/versions.ts";
-import { CorruptionError } from "../../core/backend/index.ts";
 import type { Member } from "../../core/membership/index.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
-import { isOutvoted, OUTVOTED_TEXT, type RepairView } from "../../core/startup/index.ts";
+import type { RepairView } from "../../core/startup/index.ts";
+import { OUTVOTED_TEXT } from "../../member/index.ts";
 import {
   CORRECTED_TEXT,
   lastCorruption,
@@ -59,6 +59,7 @@ export function watchStore(assembly: Assembly): Scrubber {
     };
     // A start after a crash reads the rows that the index lacks, and would fail at a corrupt one.
     if (finding.table === "key") backend.wantIndex("paced");
+    if (backend.isOutvoted) member.diskStall.corruption = OUTVOTED_UNHEALTHY_TEXT;
     hasFound = true;
     repair.begin();
   });
@@ -124,7 +125,7 @@ function storeRepair(assembly: Assembly, ended: () => void): StoreRepair {
     ended,
     surveyed: (canOthersServe) => {
       const failing = canOthersServe && failedReads.hasFailed ? UNHEALTHY_TEXT : undefined;
-      member.diskStall.corruption = isOutvoted(backend) ? OUTVOTED_UNHEALTHY_TEXT : failing;
+      member.diskStall.corruption = backend.isOutvoted ? OUTVOTED_UNHEALTHY_TEXT : failing;
     },
     survey,
     transferLeader: (to) => member.loop.transferLeader(to, config.electionTimeoutMs),
@@ -174,9 +175,10 @@ export function checkOwnHashes(assembly: Assembly): () => void {
     memberId,
     compactionHashes: () => member.loop.store.compactionHashes(),
     peerHashes: (revision) => voterHashes(assembly, revision),
-    outvoted: (problem) => {
+    outvoted: (finding) => {
       if (isStopped) return;
-      if (config.rejoin) return member.fail(new CorruptionError(problem));
+      if (config.rejoin) return member.fail(finding);
+      const problem = finding.message;
       logger.log("error", CALLER, "this member has different data; replace it", { problem });
       raiseCorrupt(assembly, memberId).catch(assembly.failed);
     },

@@ -6,8 +6,9 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
 import { CorruptionError, openMemoryBackend } from "../../core/backend/index.ts";
-import { needsWholeCheck, OUTVOTED_TEXT } from "../../core/startup/index.ts";
+import { needsWholeCheck } from "../../core/startup/index.ts";
 import { WalError, type WalOptions } from "../../core/wal/index.ts";
+import { isMarkedOutvoted, outvotedError } from "../../member/index.ts";
 import { rescue } from "./check-position.ts";
 import { checkStore, type StoredState } from "./check-store.ts";
 import { crashCount, resetCrashCount } from "./crash-count.ts";
@@ -60,13 +61,11 @@ function examineStore(
 ): StoredState | undefined {
   if (toleratesCorruption === true) return checkStore(disk, paths);
   const report = markerText(disk, paths, "corrupt");
+  // No check of its own pages can refute this.
+  if (report !== undefined && forceNewCluster !== true && isMarkedOutvoted(disk, paths.member))
+    throw new CorruptDataDirError(report, { cause: outvotedError() });
   if (report !== undefined && mayRejoin) {
     throw new CorruptDataDirError(report, { cause: new CorruptionError(report) });
-  }
-  // No check of its own pages can refute this. As a mismatch, it does not suspend compactions.
-  if (report?.includes(OUTVOTED_TEXT) && forceNewCluster !== true) {
-    const cause = new CorruptionError(`its keys ${OUTVOTED_TEXT}`);
-    throw new CorruptDataDirError(report, { cause: Object.assign(cause, { isMismatch: true }) });
   }
   const crashes = crashCount(disk, paths);
   const storeBytes = crashes === 0 ? 0 : (disk.stat(paths.storeFile)?.size ?? 0);

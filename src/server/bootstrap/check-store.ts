@@ -92,7 +92,9 @@ export function corruptStoreError(
   return new CorruptDataDirError(corruption.report, { cause: corruption });
 }
 
-function remedyFor({ isDerived, isMismatch }: CorruptionError): string {
+function remedyFor({ isDerived, isMismatch, isOutvoted }: CorruptionError): string {
+  if (isOutvoted)
+    return "unless it has --rejoin=false, the member replaces its data once all other members run";
   const rejoin = "start the member with --rejoin to replace its data from the other members";
   if (isDerived && isMismatch) {
     return (

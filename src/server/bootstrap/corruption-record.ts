@@ -8,11 +8,12 @@ import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { readSmallFile, writeSmallFile } from "../../base/small-file.ts";
-import { hasCorruptMeta } from "../../core/backend/index.ts";
+import { corruptionIn, hasCorruptMeta } from "../../core/backend/index.ts";
 import { WalError } from "../../core/wal/index.ts";
+import { isMarkedOutvoted } from "../../member/index.ts";
 import { corruptStoreError } from "./check-store.ts";
 import type { DataPaths } from "./data-dir.ts";
-import { writeMarker } from "./marker-files.ts";
+import { markerPath, writeMarker } from "./marker-files.ts";
 
 const CALLER = "bootstrap/corruption-record.ts";
 
@@ -49,7 +50,10 @@ export function markCorrupt(
   if (corruption === undefined) return undefined;
   recordCorruption(disk, paths, corruption);
   try {
-    writeMarker(disk, paths, "corrupt", corruption.message);
+    // It replaces an earlier finding, which a repair of the page would end.
+    if (corruptionIn(error)?.isOutvoted && !isMarkedOutvoted(disk, paths.member))
+      writeSmallFile(disk, markerPath(paths, "corrupt"), `${corruption.message}\n`);
+    else writeMarker(disk, paths, "corrupt", corruption.message);
   } catch (cause) {
     // The count of crashes leads to a check too.
     logger.log("warn", CALLER, "failed to mark the store as corrupt", { error: errorText(cause) });

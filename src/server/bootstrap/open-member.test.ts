@@ -12,13 +12,23 @@ import { StoreDisk } from "../../../test/support/harness/store-disk.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { isThorough } from "../../../test/support/harness/thorough.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
-import { type Backend, lmdbFormat, openLmdbBackend } from "../../core/backend/index.ts";
+import {
+  type Backend,
+  CorruptionError,
+  lmdbFormat,
+  openLmdbBackend,
+} from "../../core/backend/index.ts";
 import { type Entry, EntryType, encodeConfChange, encoded } from "../../core/raft/index.ts";
 import { confChangeOf } from "../../core/replica/index.ts";
-import { OUTVOTED_TEXT } from "../../core/startup/index.ts";
 import { Wal } from "../../core/wal/index.ts";
-import { bootstrapCluster, encodeMetadata } from "../../member/index.ts";
+import {
+  bootstrapCluster,
+  encodeMetadata,
+  OUTVOTED_TEXT,
+  outvotedError,
+} from "../../member/index.ts";
 import { checkData } from "./check-data.ts";
+import { markCorrupt } from "./corruption-record.ts";
 import { type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
 import {
   markerText,
@@ -245,7 +255,12 @@ test("only a forced start forgets that a majority has other keys", async () => {
   const world = new World(join(tempDir(), "w"));
   const { disk, paths } = world;
   await world.start();
-  writeMarker(disk, paths, "corrupt", `its keys up to revision 3 ${OUTVOTED_TEXT}`);
+  for (const finding of [
+    new CorruptionError("earlier"),
+    outvotedError(),
+    new CorruptionError("later"),
+  ])
+    markCorrupt(disk, paths, finding, silentLogger);
   const options = { mayRejoin: false, logger: silentLogger, wal: WAL };
   expect(() => checkData(disk, paths, options)).toThrow(OUTVOTED_TEXT);
   checkData(disk, paths, { ...options, forceNewCluster: true }).wal.close();

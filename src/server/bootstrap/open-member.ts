@@ -138,15 +138,15 @@ async function resume(
     const isLost = error instanceof CorruptDataDirError && !disk.stat(paths.storeFile)?.size;
     if (!isLost && !isCorruptStore(error)) throw error;
     const { logger } = options;
+    const finding = corruptionIn(error);
     if (
-      (await rebuildIfDerived(disk, paths, logger)) ||
+      (!finding?.isOutvoted && (await rebuildIfDerived(disk, paths, logger))) ||
       (await rebuildFromWal(disk, paths, logger))
     ) {
       recordCorruption(disk, paths, error);
       forgetFailures(disk, paths);
       return reopen(disk, paths, reopening);
     }
-    const finding = corruptionIn(error);
     if (peers.mayRejoin || finding === undefined) throw error;
     if (finding.page !== undefined && (await correctPage(paths.store, finding.page))) {
       logger.log("error", CALLER, CORRECTED_TEXT, { path: paths.storeFile, pages: finding.page });

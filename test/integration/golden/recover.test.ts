@@ -13,9 +13,8 @@ import { WireWriter } from "../../../src/base/wire-writer.ts";
 import { utilProgram } from "../../../src/commands/util/index.ts";
 import { writeRequest } from "../../../src/core/apply/index.ts";
 import { EntryType } from "../../../src/core/raft/index.ts";
-import { OUTVOTED_TEXT } from "../../../src/core/startup/index.ts";
 import { lastValidSnapshot, Wal } from "../../../src/core/wal/index.ts";
-import { writeOrigin } from "../../../src/member/index.ts";
+import { OUTVOTED_TEXT, writeOrigin } from "../../../src/member/index.ts";
 import { buildRestored } from "../../../src/offline/build/restore-build.ts";
 import { type RestoreRequest, restoreSnapshot } from "../../../src/offline/restore.ts";
 import { FileLock } from "../../../src/platform/file-lock.ts";
@@ -287,6 +286,10 @@ test("a store whose keys a majority has contradicted is the last choice", async 
   expect(await succeed("recover D/n0 D/n1 --data-dir D/made")).toContain("Used the store D/n1/");
   const { code, stderr } = await run("recover D/n0 --data-dir D/alone");
   expect([code, stderr]).toEqual([7, expect.stringContaining(OUTVOTED_TEXT)]);
+  expect(await run("check --data-dir D/n0")).toMatchObject({
+    code: 3,
+    stdout: expect.stringContaining(OUTVOTED_TEXT),
+  });
 });
 
 test("directories of two clusters with the same IDs are refused", async () => {

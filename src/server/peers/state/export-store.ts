@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Backend, spaceLeft } from "../../../core/backend/index.ts";
-import { isOutvoted, OUTVOTED_TEXT } from "../../../core/startup/index.ts";
+import { OUTVOTED_TEXT } from "../../../member/index.ts";
 import { type ExportForm, StoreExport } from "../../../store-conversion/index.ts";
 import type { DataPaths } from "../../bootstrap/index.ts";
 import type { Member } from "../../replica/index.ts";
@@ -24,7 +24,7 @@ export function storeExporter(
 ) => Promise<StateStream & { readonly revision: number }> {
   return async (wanted = "database", recipients = [], commit = () => member.commitStore()) => {
     // A backup would pass every check, and a member that got the keys would give them a majority.
-    if (isOutvoted(backend)) throw new Error(`the keys of this member ${OUTVOTED_TEXT}`);
+    if (backend.isOutvoted) throw new Error(`the keys of this member ${OUTVOTED_TEXT}`);
     await commit();
     // The receiver of a database builds its own index; this one may not have been checked yet.
     const form = backend.hasAllChecksums ? wanted : "database";
