@@ -89,7 +89,7 @@ function otherWrites(query: UndoQuery, { changes, targetRevision }: PrefixHistor
   const words = `history --prefix --since ${targetRevision}`;
   return [
     `several writes follow that time, and the first, revision ${changes.untilRevision}, may not be the mistake.${largest} ` +
-      `To revert the first, use --to ${targetRevision}, and to revert all, add --until latest. ` +
+      `Only if the first is the mistake, use --to ${targetRevision} instead of the time; to revert all, add --until latest. ` +
       `To list them, use: ${relatedCommand(query, words, query.selection.flags)}`,
   ];
 }

@@ -145,7 +145,7 @@ describe("undo", () => {
     expect(await undo(`--to=${time}`)).toMatchObject({
       code: 1,
       stdout: expect.stringContaining("restore /a/config"),
-      stderr: expect.stringContaining(`To revert the first, use --to ${to},`),
+      stderr: expect.stringContaining(`is the mistake, use --to ${to} instead`),
     });
     expect((await undo(`--to=${to + 1}`, "--exclude=/a/jbo")).code).toBe(1);
     expect(await member.values("/a/")).toBe("/a/config=v2");
