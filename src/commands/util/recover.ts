@@ -76,7 +76,7 @@ async function run(call: Call): Promise<number> {
     ...(await livingQuorum(votersOf(members), source.identity?.cluster, credentials)),
     ...dropped,
   );
-  const old = oldMember(best, values.text("name"));
+  const old = oldMember(call, best);
   const request = requestFor(call, old);
   let revision = 0;
   let salvaged: Salvaged | undefined;
@@ -152,11 +152,16 @@ async function livingQuorum(
   ];
 }
 
-/** The member that the new one continues, if it is known. */
-function oldMember({ members, source: { identity } }: Recovery, name: string): Member | undefined {
-  const own = members.find(({ id }) => id === identity?.member);
+/** The member that the new one continues, if it is known. Flags can name another than the directory's. */
+function oldMember({ values }: Call, { members, source }: Recovery): Member | undefined {
+  const [name, urls] = [values.text("name"), values.text("initial-advertise-peer-urls").split(",")];
+  const own = members.find(({ id }) => id === source.identity?.member);
   const only = members.length === 1 ? members[0] : undefined;
-  return own ?? members.find((member) => member.name === name) ?? only;
+  const atUrl = members.find(({ peerUrls }) => peerUrls.some((url) => urls.includes(url)));
+  // Names need not be unique, and a member that has never started has none.
+  const isOwnMeant = own !== undefined && (name === "" || name === own.name);
+  const named = isOwnMeant ? own : members.find((member) => member.name === name);
+  return atUrl ?? named ?? own ?? only;
 }
 
 function requestFor({ values }: Call, old: Member | undefined): RecoverRequest {

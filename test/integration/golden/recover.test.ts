@@ -130,6 +130,22 @@ test("of two directories of five members, the one that knows most is recovered",
   await succeed("check --data-dir D/made");
 });
 
+test.each(["name", "URL", "name and URL"])(
+  "the member whose %s is given is continued, whichever directory knows most",
+  async (given) => {
+    await makeMember(0, 3, ["new1"]);
+    await makeMember(1, 3, ["new1", "new2"]);
+    const name = given.includes("name") ? " --name n0" : "";
+    const urls = given.includes("URL") ? ` --initial-advertise-peer-urls ${url(0)}` : "";
+    const said = await succeed(`recover D/n0 D/n1 --data-dir D/made${name}${urls}`);
+    expect(said).toContain("Recovered D/n1 to");
+    expect(said).toContain(`--name n0 --data-dir D/made \\\n  --listen-peer-urls ${url(0)} `);
+    expect(said.match(/member add .*/g)).toEqual(
+      [1, 2].map((at) => `member add n${at} --peer-urls ${url(at)}`),
+    );
+  },
+);
+
 test("with a majority of the directories, nothing is missing", async () => {
   for (const at of [0, 2]) await makeMember(at, 3, ["new1"]);
   const said = await succeed("recover D/n0 D/n2 --data-dir D/made");
