@@ -104,7 +104,9 @@ export class ArchivedVersions {
       const text = `${catalog.location} lacks that period; its next backup has ${pointText(first)}`;
       throw new OperatingError(text);
     }
-    if (since !== undefined)
+    // Revision 1 is the empty store. Only another timeline can have earlier changes.
+    const hasAllWrites = first.revision === 1 && catalog.timelines.length === 1;
+    if (since !== undefined && !hasAllWrites)
       this.#reporter.lack(
         `the archive lacks ${targetText(since)}, so the list begins after ${pointText(first)}`,
       );

@@ -145,6 +145,14 @@ test("history continues after a gap or a corrupt segment, and says what it lacks
   );
 });
 
+test("a period that begins before the cluster's first write is complete", async () => {
+  const { stop, read } = await sixWrites();
+  await stop();
+  const { code, stdout, stderr } = await read("history --prefix /p/ --since 1h");
+  expect([code, stderr]).toEqual([0, ""]);
+  expect(stdout.match(/^\d+/gm)).toEqual(["2", "3", "4", "5", "7"]);
+});
+
 test("an archive that is missing or encrypted gives its cause, and an undo changes nothing", async () => {
   const [identity, file] = [await generateIdentity(), join(tempDir(), "identity")];
   writeFileSync(file, identity);
