@@ -36,7 +36,9 @@ const majority =
   values.majority === undefined
     ? ours
     : peerCommands().find(({ name }) => name === `etcd ${values.majority}`);
-const minority = values.mixed ? genuineCommand() : ours;
+// The run enables authentication, and a member that has lost its disk joins as a new one.
+const allowing = values.majority?.endsWith(".0") ? ["--allow-unpatched-peers"] : [];
+const minority = values.mixed ? genuineCommand() : { ...ours, words: [...ours.words, ...allowing] };
 if (majority === undefined || minority === undefined)
   throw new Error("that release of etcd is not built: see npm run interop:build -- --older");
 const commands = Array.from({ length: Number(count) }, (_, at) =>
