@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
+import { rpcErrors } from "../../api/rpc-errors.ts";
 import { parseGoInt64 } from "../../base/go-number.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, toCounter } from "../../cli/flags/flag.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
-import type { Client } from "../../client/index.ts";
+import { type Client, isRpcError } from "../../client/index.ts";
 
 export const compaction = command({
   words: ["compaction"],
@@ -42,7 +43,12 @@ async function run(call: Call): Promise<number> {
   const revision = await withClient(session.options, async (client) => {
     const deadlineMs = commandDeadline(values);
     const target = given ?? (await currentRevision(client, deadlineMs));
-    await client.call(KVService.compact, { revision: target, physical }, { deadlineMs });
+    try {
+      await client.call(KVService.compact, { revision: target, physical }, { deadlineMs });
+    } catch (error) {
+      // A job that runs regularly finds an idle cluster compacted already.
+      if (given !== undefined || !isRpcError(error, rpcErrors.compacted)) throw error;
+    }
     return target;
   });
   terminal.out(`compacted revision ${revision}\n`);
