@@ -61,8 +61,9 @@ function examineStore(
 ): StoredState | undefined {
   if (toleratesCorruption === true) return checkStore(disk, paths);
   const report = markerText(disk, paths, "corrupt");
-  // No check of its own pages can refute this.
-  if (report !== undefined && forceNewCluster !== true && isMarkedOutvoted(disk, paths.member))
+  // No check of its own pages can refute this. A forced start ends it, unless that is refused.
+  const isOutvoted = report !== undefined && isMarkedOutvoted(disk, paths.member);
+  if (isOutvoted && forceNewCluster !== true)
     throw new CorruptDataDirError(report, { cause: outvotedError() });
   if (report !== undefined && mayRejoin) {
     throw new CorruptDataDirError(report, { cause: new CorruptionError(report) });
@@ -75,7 +76,7 @@ function examineStore(
   const stored = checkStore(disk, paths, report === undefined ? "pages" : "whole");
   const fields = { crashes, took: durationText(performance.now() - begunMs) };
   logger.log("info", CALLER, "checked the whole store after a failure; it is intact", fields);
-  removeMarker(disk, paths, "corrupt");
+  if (!isOutvoted) removeMarker(disk, paths, "corrupt");
   resetCrashCount(disk, paths);
   return stored;
 }

@@ -262,8 +262,13 @@ test("only a forced start forgets that a majority has other keys", async () => {
   ])
     markCorrupt(disk, paths, finding, silentLogger);
   const options = { mayRejoin: false, logger: silentLogger, wal: WAL };
-  expect(() => checkData(disk, paths, options)).toThrow(OUTVOTED_TEXT);
+  const forced = { ...PARTS, forceNewCluster: true };
+  // The start may still be refused after this check.
   checkData(disk, paths, { ...options, forceNewCluster: true }).wal.close();
+  expect(() => checkData(disk, paths, options)).toThrow(OUTVOTED_TEXT);
+  const { backend, state } = await openMember(disk, paths, forced);
+  state.wal.close();
+  await backend.close();
   expect(markerText(disk, paths, "corrupt")).toBeUndefined();
 });
 

@@ -231,6 +231,7 @@ async function reopen(
     return await withStore(disk, paths, options, (backend) => {
       const ended = isAlone ? forceNewCluster(begun, backend, logger) : begun;
       if (isAlone) {
+        removeMarker(disk, paths, "corrupt");
         removeMarker(disk, paths, "lost-entries");
         removeMarker(disk, paths, "rejoining");
       }
