@@ -30,7 +30,8 @@ function ruleIn(schema: Schema | undefined, next: unknown, now: unknown): string
   if (schema === undefined || isEqual(next, now)) return undefined;
   const rules = (schema["x-kubernetes-validations"] ?? []).map(({ rule = "" }) => rule);
   const readsChange = (rule: string): boolean =>
-    [...rule.matchAll(/\boldSelf((?:\.\w+\b(?!\())*)/g)].some(([, path = ""]) => {
+    /\boldSelf\b/.test(rule) &&
+    [...rule.matchAll(/\b(?:oldSelf|self)((?:\.\w+\b(?!\())*)/g)].some(([, path = ""]) => {
       // A name that CEL has escaped stands for all fields.
       const names = path
         .replace(/\.\w*__.*/, "")
@@ -43,9 +44,14 @@ function ruleIn(schema: Schema | undefined, next: unknown, now: unknown): string
   const own = rules.find((rule) => !IMMUTABLE.test(rule) && readsChange(rule));
   if (own !== undefined) return own;
   const { properties, items, additionalProperties: others } = schema;
+  const keys = schema["x-kubernetes-list-map-keys"];
   for (const name of typeof now === "object" ? Object.keys(now ?? {}) : []) {
     const child = items ?? properties?.[name] ?? (typeof others === "object" ? others : undefined);
-    const rule = ruleIn(child, memberOf(next, name), memberOf(now, name));
+    const present = memberOf(now, name);
+    const isSameItem = (item: unknown) =>
+      keys?.every((key) => isEqual(memberOf(item, key), memberOf(present, key)));
+    const other = keys && Array.isArray(next) ? next.find(isSameItem) : memberOf(next, name);
+    const rule = ruleIn(child, other, present);
     if (rule !== undefined) return rule;
   }
   return undefined;
