@@ -8,6 +8,7 @@ import { binaryString, bytesOf } from "../../base/binary-string.ts";
 import { decodeBytes } from "../../base/byte-text.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import { prefixRange } from "../../base/key-range.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { isRpcError } from "../../client/index.ts";
 import { definitionKey, locate } from "../../kubernetes/object-key.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
@@ -23,8 +24,11 @@ import { readAdoptions } from "./read-adoptions.ts";
 import { isWrite, type Step } from "./undo-plan.ts";
 import { type Cluster, callOptions } from "./undo-request.ts";
 
-const DEPENDENTS_DENIED =
-  "cannot check which other objects Kubernetes would delete: permission denied; repeat this as a user who may read all keys";
+const DENIED = "permission denied; repeat this as a user who may read all keys";
+const DEPENDENTS_DENIED = `cannot check which other objects Kubernetes would delete: ${DENIED}`;
+
+const unchecked = (name: string): string =>
+  `cannot check the plan against ${escapeForTerminal(bytesOf(name))}: ${DENIED}`;
 
 /** Reads only what the steps need. What the user may not read stays unknown. */
 export async function readSurroundings(
@@ -67,6 +71,7 @@ export async function readSurroundings(
   for (const name of [...defined, ...claimed]) {
     const pairs = (await unlessDenied(get(cluster, name, false)))?.kvs;
     const object = StoredObject.of(name, pairs?.[0] && copyBytes(pairs[0].value));
+    if (pairs === undefined) found.doubts.push(unchecked(name));
     if (pairs?.length === 0) found.absent.add(name);
     if (object !== undefined)
       (defined.has(name) ? found.definitions : found.volumes).set(name, object);
@@ -82,7 +87,9 @@ export async function readSurroundings(
       );
   }
   for (const prefix of serviceLists) {
-    for (const [name, value] of (await unlessDenied(list(cluster, prefix, false))) ?? []) {
+    const pairs = await unlessDenied(list(cluster, prefix, false));
+    if (pairs === undefined) found.doubts.push(unchecked(prefix));
+    for (const [name, value] of pairs ?? []) {
       const service = StoredObject.of(name, value);
       if (service !== undefined) found.services.set(name, service);
     }

@@ -141,6 +141,23 @@ test("a user who may not read the other objects is told what could not be checke
   expect((await ctl(`get ${key} ${login}`)).stdout).toContain(key);
 });
 
+test("a user who may not read the other Services or the definition restores nothing unchecked", async () => {
+  const { ctl, clientUrl, etcd, key } = await createdService();
+  const resource = "/registry/a.io/foos/a/f";
+  const foo = { apiVersion: "a.io/v1", kind: "Foo", metadata: { uid: "f" } };
+  const good = await etcd.put(resource, JSON.stringify(foo));
+  for (const name of [key, resource]) await etcd.delete(name);
+  await addUser(ctl, "/registry/ranges/", key, resource);
+  const undo = `undo --to ${good} --yes --endpoints=${clientUrl} --user=ann:pw --prefix`;
+  for (const [name, unread] of [
+    [key, "/registry/services/specs/"],
+    [resource, "/registry/apiextensions.k8s.io/customresourcedefinitions/foos.a.io"],
+  ]) {
+    const { code, stderr } = await ctl(`${undo} ${name}`);
+    expect([code, stderr]).toEqual([1, expect.stringContaining(`against ${unread}: permission`)]);
+  }
+});
+
 test("the undo says that it cannot reserve the ports of an encrypted Service", async () => {
   const { ctl, etcd, key } = await createdService();
   const last = await etcd.put(key, "k8s:enc:aescbc:v1:k:1");
