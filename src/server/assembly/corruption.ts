@@ -5,7 +5,7 @@ import { ETCD_VERSION, withoutPatch } from "../../api/versions.ts";
 import type { Member } from "../../core/membership/index.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
 import type { RepairView } from "../../core/startup/index.ts";
-import { OUTVOTED_TEXT } from "../../member/index.ts";
+import { OUTVOTED_TEXT, outvotedError } from "../../member/index.ts";
 import {
   CORRECTED_TEXT,
   lastCorruption,
@@ -175,8 +175,9 @@ export function checkOwnHashes(assembly: Assembly): () => void {
     memberId,
     compactionHashes: () => member.loop.store.compactionHashes(),
     peerHashes: (revision) => voterHashes(assembly, revision),
-    outvoted: (finding) => {
+    outvoted: (revision) => {
       if (isStopped) return;
+      const finding = outvotedError(`its keys up to revision ${revision}`);
       if (config.rejoin) return member.fail(finding);
       const problem = finding.message;
       logger.log("error", CALLER, "this member has different data; replace it", { problem });

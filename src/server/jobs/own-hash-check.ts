@@ -2,7 +2,6 @@
 
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
-import { outvotedError } from "../../member/index.ts";
 import { differingMembers, type PeerHash, WHOLE_CLUSTER } from "./corruption-check.ts";
 
 const CALLER = "jobs/own-hash-check.ts";
@@ -16,7 +15,7 @@ export interface OwnHashCheckOptions {
   /** One result for each other voter; none if this member does not vote. */
   readonly peerHashes: (revision: number) => Promise<readonly PeerHash[]>;
   /** A majority of the voters agree on other data than this member has. */
-  readonly outvoted: (finding: Error) => void;
+  readonly outvoted: (revision: number) => void;
   readonly logger: Logger;
 }
 
@@ -48,7 +47,7 @@ export class OwnHashCheck {
     const isComplete = peers.every(({ hash }) => hash?.compactRevision === own.compactRevision);
     if (isComplete || differing.includes(memberId)) this.#attemptsLeft = 0;
     if (differing.includes(memberId)) {
-      outvoted(outvotedError(`its keys up to revision ${revision}`));
+      outvoted(revision);
     } else if (differing.includes(WHOLE_CLUSTER)) {
       logger.log("error", CALLER, "the members have different data, and no majority agrees", {
         revision,
