@@ -14,7 +14,10 @@ spec:
     matchLabels: { app.kubernetes.io/name: etcdx-backup }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: etcdx-backup }
+      labels:
+        app.kubernetes.io/name: etcdx-backup
+        # The NetworkPolicies of kubernetes.yaml and of a release named etcd admit only such clients.
+        etcd-client: "true"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

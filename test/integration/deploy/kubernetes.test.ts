@@ -6,7 +6,7 @@
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { parseAllDocuments } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
 import { ClusterService } from "../../../src/api/gen/etcdserverpb.ts";
 import { freePort } from "../../support/harness/free-port.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
@@ -81,6 +81,16 @@ test("the parts of the manifests fit together", () => {
   const volumes = volumeClaimTemplates.map((claim: Manifest) => claim.metadata.name);
   const names = (list: { name: string }[]) => list.map(({ name }) => name);
   expect(names(container.volumeMounts)).toEqual([...volumes, ...names(template.spec.volumes)]);
+});
+
+test("the NetworkPolicy admits the pod of the continuous backup", () => {
+  const backup = parse(readFileSync(join(path, "../kubernetes-backup.yaml"), "utf8"));
+  const { ingress } = manifests.find(({ kind }) => kind === "NetworkPolicy")?.spec ?? {};
+  const clients = ingress.find(({ ports }: Manifest["spec"]) => ports.length === 1);
+  expect(clients.ports).toEqual([{ port: 2379 }]);
+  expect(backup.spec.template.metadata.labels).toMatchObject(
+    clients.from[0].podSelector.matchLabels,
+  );
 });
 
 test("the members may only read their StatefulSet", () => {
