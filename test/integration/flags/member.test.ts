@@ -262,6 +262,8 @@ test("--compaction-batch-limit and --compaction-sleep-interval slow compactions 
 
   const { client } = await startMember(limit, "--compaction-sleep-interval=1h");
   for (let put = 0; put < 20; put++) await client.unary(KVService.put, { key });
-  const sleeping = client.unary(KVService.compact, compaction, { deadlineMs: 500 });
-  await expect(sleeping).rejects.toThrow("DEADLINE_EXCEEDED");
+  for (const _ of ["first", "repeated"]) {
+    const sleeping = client.unary(KVService.compact, compaction, { deadlineMs: 500 });
+    await expect(sleeping).rejects.toThrow("DEADLINE_EXCEEDED");
+  }
 });
