@@ -43,8 +43,9 @@ async function run(call: Call): Promise<number> {
   const revision = await withClient(session.options, async (client) => {
     const deadlineMs = commandDeadline(values);
     const target = given ?? (await currentRevision(client, deadlineMs));
+    const options = { deadlineMs, isOptional: given === undefined };
     try {
-      await client.call(KVService.compact, { revision: target, physical }, { deadlineMs });
+      await client.call(KVService.compact, { revision: target, physical }, options);
     } catch (error) {
       // A job that runs regularly finds an idle cluster compacted already.
       if (given !== undefined || !isRpcError(error, rpcErrors.compacted)) throw error;

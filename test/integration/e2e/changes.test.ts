@@ -221,7 +221,8 @@ test("a context's backups reach beyond a compaction", async () => {
   await etcd.put("/cfg/k", "good");
   await etcd.put("/cfg/k", "bad");
   await archived(await etcd.put("/other/k", "v"));
-  for (const _ of ["first", "repeated"]) expect((await ctl("compaction latest")).code).toBe(0);
+  for (const _ of ["first", "repeated"])
+    expect(await ctl("compaction latest")).toMatchObject({ code: 0, stderr: "" });
   expect((await ctl("undo --change 3 --yes --no-backups")).code).toBe(1);
   expect(await ctl("undo --change 3 --yes")).toMatchObject({ code: 0 });
   expect(await ctl("undo /cfg/k")).toMatchObject({ code: 0 });
