@@ -52,7 +52,8 @@ function missingEvidence(peers: readonly PeerReport[]): string | undefined {
       .join(", ");
   const [silent, starting] = [named("silent"), named("starting")];
   const rule = "the data directory is empty, and a new cluster is created only if all members are";
-  if (silent !== "") return `${rule}; no response from ${silent}: start them`;
+  if (silent !== "")
+    return `${rule}; no response from ${silent}: start them or, only if the cluster has never run, set --rejoin=false`;
   if (starting === "") return undefined;
   return `${rule}; data, backups or other --initial-cluster flags at ${starting}: see their logs`;
 }
