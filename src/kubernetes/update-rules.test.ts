@@ -31,3 +31,12 @@ test("the items of a list are paired by their keys", () => {
   expect(ruleFor(schema, next, { spec: [pool("b", 1), pool("a", 5)] })).toBe(rule);
   expect(ruleFor(schema, next, { spec: [pool("b", 5), pool("a", 1)] })).toBeUndefined();
 });
+
+test("a rule that only asks whether a field exists is not concerned by its value", () => {
+  const rule = "!has(oldSelf.spec.tls) || has(self.spec.tls)";
+  const [one, other] = [{ spec: { tls: { port: 1 } } }, { spec: { tls: { port: 2 } } }];
+  expect(ruleFor(withRule(rule), one, other)).toBeUndefined();
+  expect(ruleFor(withRule(rule), { spec: {} }, other)).toBe(rule);
+  for (const reader of ["has(oldSelf.spec.tls['a'].b)", "has(oldSelf.spec.tls.a__dash__b)"])
+    expect(ruleFor(withRule(reader), one, other)).toBe(reader);
+});

@@ -8,6 +8,8 @@ import type { Schema, StoredObject } from "./stored-object.ts";
 
 /** What this rule has allowed, it also allows backwards. */
 const IMMUTABLE = /^\s*(self([\w.]*)\s*==\s*oldSelf\2|oldSelf([\w.]*)\s*==\s*self\3)\s*$/;
+/** A field that a rule reads, with the call around it if that only asks whether it exists. */
+const FIELD = /(\bhas\(\s*)?\b(?:oldSelf|self)((?:\.\w+\b(?!\())*)(\s*\))?/g;
 
 /** A rule that may forbid the update of `now` to `next`; undefined if there is none. */
 export function concernedRule(
@@ -31,13 +33,16 @@ function ruleIn(schema: Schema | undefined, next: unknown, now: unknown): string
   const rules = (schema["x-kubernetes-validations"] ?? []).map(({ rule = "" }) => rule);
   const readsChange = (rule: string): boolean =>
     /\boldSelf\b/.test(rule) &&
-    [...rule.matchAll(/\b(?:oldSelf|self)((?:\.\w+\b(?!\())*)/g)].some(([, path = ""]) => {
+    [...rule.matchAll(FIELD)].some(([, has, path = "", end]) => {
       // A name that CEL has escaped stands for all fields.
       const names = path
         .replace(/\.\w*__.*/, "")
         .split(".")
         .slice(1);
-      return !isEqual(names.reduce(memberOf, next), names.reduce(memberOf, now));
+      const [one, other] = [next, now].map((value) => names.reduce(memberOf, value));
+      return has && end && !path.includes("__")
+        ? isEqual(one, null) !== isEqual(other, null)
+        : !isEqual(one, other);
     });
   // A rule for updates applies only to a field that exists before and after.
   if (next === undefined || now === undefined) return undefined;
