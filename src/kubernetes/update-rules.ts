@@ -28,6 +28,20 @@ export function concernedRule(
   return ruleIn(schema?.openAPIV3Schema, one, other);
 }
 
+/** Whether a rule may forbid some update. That is all that is known of an encrypted resource. */
+export function hasUpdateRule({ spec: { versions = [], validation } }: StoredObject): boolean {
+  const hasRule = (schema: Schema | boolean | undefined): boolean =>
+    typeof schema === "object" &&
+    (schema["x-kubernetes-validations"]?.some(
+      ({ rule = "" }) => /\boldSelf\b/.test(rule) && !IMMUTABLE.test(rule),
+    ) ||
+      [schema.items, schema.additionalProperties, ...Object.values(schema.properties ?? {})].some(
+        hasRule,
+      ));
+  const schemas = [validation, ...versions.map(({ schema }) => schema)];
+  return schemas.some((schema) => hasRule(schema?.openAPIV3Schema));
+}
+
 function ruleIn(schema: Schema | undefined, next: unknown, now: unknown): string | undefined {
   if (schema === undefined || isEqual(next, now)) return undefined;
   const rules = (schema["x-kubernetes-validations"] ?? []).map(({ rule = "" }) => rule);

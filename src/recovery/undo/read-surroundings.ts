@@ -11,7 +11,8 @@ import { prefixRange } from "../../base/key-range.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { isRpcError } from "../../client/index.ts";
 import { definitionKey, locate } from "../../kubernetes/object-key.ts";
-import { StoredObject } from "../../kubernetes/stored-object.ts";
+import { isOpaqueObject, StoredObject } from "../../kubernetes/stored-object.ts";
+import { hasUpdateRule } from "../../kubernetes/update-rules.ts";
 import { clusterSource } from "../history/cluster-source.ts";
 import {
   contentPrefixes,
@@ -59,7 +60,7 @@ export async function readSurroundings(
   }
   const adopted = await unlessDenied(readAdoptions(cluster, steps));
   const found = {
-    doubts: adopted ? [] : [DEPENDENTS_DENIED],
+    doubts: [...(adopted ? [] : [DEPENDENTS_DENIED]), ...(await hiddenUpdates(cluster, steps))],
     absent: new Set<string>(),
     contents: new Map<string, string[]>(),
     ownerless: await ownerlessUnder(cluster, owned),
@@ -95,6 +96,25 @@ export async function readSurroundings(
     }
   }
   return found;
+}
+
+/** The doubts about encrypted custom resources that the steps overwrite. */
+async function hiddenUpdates(cluster: Cluster, steps: readonly Step[]): Promise<string[]> {
+  const updates = steps.filter(
+    ({ name, action, before, modRevision }) =>
+      action === "restore" && modRevision > 0 && before && isOpaqueObject(name, before.value),
+  );
+  const doubts: string[] = [];
+  for (const name of new Set(updates.flatMap((step) => definitionKey(step.name) ?? []))) {
+    const pairs = (await unlessDenied(get(cluster, name, false)))?.kvs;
+    const definition = StoredObject.of(name, pairs?.[0] && copyBytes(pairs[0].value));
+    if (pairs === undefined) doubts.push(unchecked(name));
+    else if (pairs.length > 0 && (definition === undefined || hasUpdateRule(definition)))
+      doubts.push(
+        `a rule of ${escapeForTerminal(bytesOf(name))} may forbid the way back, and its resources are encrypted; correct them with kubectl edit, which checks that`,
+      );
+  }
+  return doubts;
 }
 
 async function ownerlessUnder(cluster: Cluster, prefixes: readonly string[]): Promise<Set<string>> {

@@ -158,6 +158,24 @@ test("a user who may not read the other Services or the definition restores noth
   }
 });
 
+test.each([
+  { rule: "self >= oldSelf", code: 1, left: "2" },
+  { rule: "self == oldSelf", code: 0, left: "1" },
+])("the undo of an encrypted resource with $rule exits with $code", async ({ rule, ...wanted }) => {
+  const { ctl, etcd } = await createdService();
+  const size = { "x-kubernetes-validations": [{ rule }] };
+  const spec = { versions: [{ schema: { openAPIV3Schema: { properties: { size } } } }] };
+  await etcd.put(
+    "/registry/apiextensions.k8s.io/customresourcedefinitions/foos.a.io",
+    JSON.stringify({ apiVersion: "v1", kind: "Definition", metadata: { uid: "d" }, spec }),
+  );
+  const key = "/registry/a.io/foos/a/f";
+  await etcd.put(key, "k8s:enc:aescbc:v1:k:1");
+  const mistake = await etcd.put(key, "k8s:enc:aescbc:v1:k:2");
+  const { code } = await ctl(`undo --revisions ${mistake} --yes`);
+  expect({ code, left: (await ctl(`get ${key}`)).stdout.trim().at(-1) }).toEqual(wanted);
+});
+
 test("the undo says that it cannot reserve the ports of an encrypted Service", async () => {
   const { ctl, etcd, key } = await createdService();
   const last = await etcd.put(key, "k8s:enc:aescbc:v1:k:1");
