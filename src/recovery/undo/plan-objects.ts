@@ -101,9 +101,9 @@ export function planObjects(steps: readonly Step[], around: Surroundings, nowMs:
     const object = objects.get(step.name);
     if (object !== undefined) return restoration(step, object, plan);
     if (needsItsService(step.name)) return { ...step, round: ROUND.address };
-    return step.before && isOpaqueObject(step.name, step.before.value)
-      ? { ...step, round: ROUND.opaque }
-      : step;
+    if (!step.before || !isOpaqueObject(step.name, step.before.value)) return step;
+    const missing = step.action === "restore" ? missingNamespace(step, plan) : undefined;
+    return missing === undefined ? { ...step, round: ROUND.opaque } : conflict(step, missing);
   });
   const results = withoutOrphans(planned, objects);
   const owners = keptOwners(results, around.adopted);
@@ -156,16 +156,10 @@ export function conflict(step: Step, reason: string): Step {
 
 function restoration(step: Step, object: StoredObject, plan: Plan): Step {
   const { name, now } = step;
-  const { root = "", namespace = "" } = locate(name) ?? {};
   if (object.isTerminating && now === undefined)
     return { ...step, action: "skip", reason: "it was already terminating" };
-  const home = namespaceKey(root, namespace);
-  const isHomeless =
-    plan.absent.has(home) &&
-    !plan.absent.has(namespaceKey(root, "default")) &&
-    !isWrite(plan.steps.get(home));
-  if (namespace !== "" && isHomeless)
-    return conflict(step, `its namespace does not exist; bring back ${shown(home)} first`);
+  const missing = missingNamespace(step, plan);
+  if (missing !== undefined) return conflict(step, missing);
   const isOther = now !== undefined && now.metadata.uid !== object.metadata.uid;
   if (isOther && needsTermination(now))
     return conflict(
@@ -197,6 +191,16 @@ function restoration(step: Step, object: StoredObject, plan: Plan): Step {
     round: roundOf(step, object, plan),
     ...(lack && { lack }),
   };
+}
+
+function missingNamespace({ name }: Step, { absent, steps }: Plan): string | undefined {
+  const { root = "", namespace = "" } = locate(name) ?? {};
+  const home = namespaceKey(root, namespace);
+  const isHomeless =
+    absent.has(home) && !absent.has(namespaceKey(root, "default")) && !isWrite(steps.get(home));
+  return namespace !== "" && isHomeless
+    ? `its namespace does not exist; bring back ${shown(home)} first`
+    : undefined;
 }
 
 function roundOf({ name, now }: Step, object: StoredObject, { byUid }: Plan): number {

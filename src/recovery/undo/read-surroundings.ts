@@ -41,14 +41,15 @@ export async function readSurroundings(
   for (const { name, action, before, now } of steps.filter(isWrite)) {
     const object = action === "restore" ? StoredObject.of(name, before?.value) : now;
     const { root = "", namespace = "" } = locate(name) ?? {};
+    const isOpaque = action === "restore" && before && isOpaqueObject(name, before.value);
+    if (namespace !== "" && action === "restore" && (object || isOpaque))
+      probed.add(namespaceKey(root, namespace)).add(namespaceKey(root, "default"));
     if (object === undefined) continue;
     if (action === "delete") {
       for (const prefix of contentPrefixes(name, object)) listed.add(prefix);
       owned.push(...ownedPrefixes(name, object));
       continue;
     }
-    if (namespace !== "")
-      probed.add(namespaceKey(root, namespace)).add(namespaceKey(root, "default"));
     const definition = definitionKey(name);
     if (definition !== undefined) {
       defined.add(definition);

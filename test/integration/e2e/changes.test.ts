@@ -176,6 +176,16 @@ test.each([
   expect({ code, left: (await ctl(`get ${key}`)).stdout.trim().at(-1) }).toEqual(wanted);
 });
 
+test("an encrypted object does not come back without its namespace", async () => {
+  const { ctl, etcd } = await createdService();
+  await etcd.put("/registry/namespaces/default", "any");
+  const key = "/registry/secrets/gone/s";
+  const last = await etcd.put(key, "k8s:enc:aescbc:v1:k:1");
+  await etcd.delete(key);
+  const { code, stderr } = await ctl(`undo --revisions ${last + 1} --yes`);
+  expect([code, stderr]).toEqual([7, expect.stringContaining("its namespace does not exist")]);
+});
+
 test("the undo says that it cannot reserve the ports of an encrypted Service", async () => {
   const { ctl, etcd, key } = await createdService();
   const last = await etcd.put(key, "k8s:enc:aescbc:v1:k:1");
