@@ -27,6 +27,8 @@ export interface Touch {
   editedAt: number;
   /** Whether that was between two writes of this change, so that its net effect includes that edit. */
   isInterleaved: boolean;
+  /** Whether `before` is encrypted, and may be the version with which a deletion has begun. */
+  readonly mayBeTerminating: boolean;
 }
 
 /** One action of one author, with what controllers did as its consequence. */

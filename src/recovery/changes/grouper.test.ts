@@ -29,3 +29,13 @@ test("an upgrade of Helm is one change although it waits for a hook", () => {
     "3-9",
   ]);
 });
+
+test.each([
+  { pauseMs: 12_000, action: "conflict" },
+  { pauseMs: 600_000, action: "restore" },
+])("an encrypted object that is deleted $pauseMs ms after a write gets a $action", (sample) => {
+  const store = new Store();
+  for (const version of [1, 2]) store.write(secret("s", version));
+  store.write({ "/registry/secrets/shop/s": undefined }, sample.pauseMs);
+  expect(store.plan()).toMatchObject([{ action: sample.action }]);
+});

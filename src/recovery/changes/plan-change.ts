@@ -35,6 +35,7 @@ export function planChange(rules: Rules, { touches, present, expiredLeases }: Ch
       if (step === undefined || !isWrite(step)) return step ?? [];
       if (touch.isInterleaved)
         return conflict(step, `revision ${touch.editedAt} wrote it between the writes to revert`);
+      if (touch.mayBeTerminating) return conflict(step, twoVersions(touch));
       const lease = (step.before ?? now)?.lease ?? 0n;
       if (!rules.includesLocks && !(step.before && now) && isLockKey(bytesOf(name), lease))
         return { ...step, action: "skip", reason: LOCK } as const;
@@ -44,6 +45,14 @@ export function planChange(rules: Rules, { touches, present, expiredLeases }: Ch
         : ({ ...step, action: "skip", reason: LEASE_EXPIRED } as const);
     });
   return withWholeReleases(steps);
+}
+
+function twoVersions({ before, revisions: [deleted] }: Touch): string {
+  const marked = before?.modRevision;
+  return (
+    `it is encrypted, and revision ${marked} may have begun its deletion; ` +
+    `undo --revisions ${marked},${deleted} brings it back, or --revisions ${deleted} if that was an edit`
+  );
 }
 
 /** The records of a Helm release are reverted together, or else two of them would be `deployed`. */

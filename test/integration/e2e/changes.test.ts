@@ -190,7 +190,7 @@ test("the undo says that it cannot reserve the ports of an encrypted Service", a
   const { ctl, etcd, key } = await createdService();
   const last = await etcd.put(key, "k8s:enc:aescbc:v1:k:1");
   await etcd.delete(key);
-  const { code, stderr } = await ctl(`undo --change ${last + 1} --yes`);
+  const { code, stderr } = await ctl(`undo --revisions ${last + 1} --yes`);
   expect(stderr).toContain("could not be reserved");
   expect(code).toBe(7);
 });
