@@ -266,6 +266,9 @@ test("only a forced start forgets that a majority has other keys", async () => {
   // The start may still be refused after this check.
   checkData(disk, paths, { ...options, forceNewCluster: true }).wal.close();
   expect(() => checkData(disk, paths, options)).toThrow(OUTVOTED_TEXT);
+  // The WAL has every entry, but the store is not rebuilt from it.
+  await world.start();
+  expect(markerText(disk, paths, "corrupt")).toContain(OUTVOTED_TEXT);
   const { backend, state } = await openMember(disk, paths, forced);
   state.wal.close();
   await backend.close();

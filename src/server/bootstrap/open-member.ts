@@ -139,9 +139,10 @@ async function resume(
     if (!isLost && !isCorruptStore(error)) throw error;
     const { logger } = options;
     const finding = corruptionIn(error);
+    // An outvoted member needs a Raft snapshot: without one, its archive would continue a wrong backup.
     if (
-      (!finding?.isOutvoted && (await rebuildIfDerived(disk, paths, logger))) ||
-      (await rebuildFromWal(disk, paths, logger))
+      !finding?.isOutvoted &&
+      ((await rebuildIfDerived(disk, paths, logger)) || (await rebuildFromWal(disk, paths, logger)))
     ) {
       recordCorruption(disk, paths, error);
       forgetFailures(disk, paths);
