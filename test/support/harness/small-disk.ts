@@ -84,13 +84,14 @@ export class SmallDisk {
   }
 
   /**
-   * Discards what was not synced: that is only in the page cache, so a copy of the image lacks it. No
-   * process may be using the file system.
+   * Discards what was not synced: that is only in the page cache, so a copy of the image lacks it. The
+   * member must have been killed.
    */
   async cutPower(): Promise<void> {
     const copy = `${this.#image}.synced`;
     await run("cp", ["--sparse=always", this.#image, copy]);
-    await run("umount", [this.path]);
+    // The backup process of a killed member may not have exited yet. It keeps the discarded image.
+    await run("umount", ["--lazy", this.path]);
     renameSync(copy, this.#image);
     await run("mount", ["-o", MOUNT_OPTIONS, this.#image, this.path]);
   }
