@@ -163,6 +163,7 @@ const ofMembers: readonly Incident[] = [
     name: "two killed members",
     members: 3,
     alerts: ["EtcdMemberDown", "EtcdQuorumLost"],
+    sideEffects: ["EtcdRedirectingClients"],
     finding: "has no quorum",
     shows: "unhealthy",
     degrades: true,
@@ -195,6 +196,7 @@ const ofMembers: readonly Incident[] = [
     name: "a partitioned member",
     members: 3,
     alerts: ["EtcdNoLeader"],
+    sideEffects: ["EtcdRedirectingClients"],
     finding: "n3 is partitioned",
     shows: "5 packets transmitted",
     degrades: true,
@@ -535,7 +537,7 @@ const ofBackups: readonly Incident[] = [
     setUp() {
       const dir = tempDir();
       return {
-        args: [`--backup-dir=${dir}`, "--backup-interval=2s"],
+        args: [`--backup-dir=${dir}`, "--backup-interval=2s", "--bootstrap-despite-backups"],
         async cause(monitored) {
           const { cluster, prometheus } = monitored;
           await putBlocks(monitored, 10);
@@ -558,8 +560,6 @@ const ofBackups: readonly Incident[] = [
   },
 ];
 
-const REDIRECT = "--redirect-clients";
-
 const ofRedirects: readonly Incident[] = [
   {
     name: "redirects in a partition",
@@ -570,7 +570,6 @@ const ofRedirects: readonly Incident[] = [
     degrades: true,
     redirects: "isolated",
     setUp: () => ({
-      args: [REDIRECT],
       isGated: true,
       cause: ({ cluster }) => cluster.cutOff(2),
       follow: ({ cluster }) => void cluster.rejoin(),
@@ -585,7 +584,8 @@ const ofRedirects: readonly Incident[] = [
     shows: SHOWS.devices,
     degrades: true,
     redirects: "stalled",
-    setUp: async () => ({ ...(await frozen(2, "wal-dir")), args: [REDIRECT] }),
+    // With early apply the member goes on serving.
+    setUp: () => frozen(2, "wal-dir", "--early-apply=false"),
   },
 ];
 

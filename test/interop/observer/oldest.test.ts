@@ -28,21 +28,22 @@ test("a delete is undone in etcd 3.5.0, after a wait that is no timeout", async 
   const { observed, ctl } = await clusterOf(FIRST_3_5);
   const revision = await observed.put("/app/a", "before");
   await ctl("del --prefix /app/");
-  const { stderr } = await ctl(`undo --prefix /app/ --to ${revision} --yes --command-timeout=2s`);
-  expect(stderr).toContain("where its history ends");
+  const { code } = await ctl(`undo --prefix /app/ --to ${revision} --yes --command-timeout=2s`);
+  expect(code).toBe(0);
   expect((await ctl("get /app/a")).stdout).toBe("/app/a\nbefore\n");
 });
 
-test.each([
-  [FIRST_3_5.name, FIRST_3_5, true],
-  [FIRST_3_6.name, FIRST_3_6, false],
-])("history and the undo of one key say whether %s can hide changes", async (_, etcd, warns) => {
-  const { observed, ctl } = await clusterOf(etcd);
-  await observed.put("a", "before");
-  await ctl("del a");
-  for (const words of ["history a", "undo a --dry-run"])
-    expect((await ctl(words)).stderr.includes("where its history ends"), words).toBe(warns);
-});
+test.each([FIRST_3_5, FIRST_3_6])(
+  "history and the undo of one key see a delete in $name",
+  async (etcd) => {
+    const { observed, ctl } = await clusterOf(etcd);
+    const revision = await observed.put("a", "before");
+    await ctl("del a");
+    expect((await ctl("history a")).stdout).toMatch(new RegExp(`^${revision + 1}\\b`, "m"));
+    expect((await ctl("undo a --yes")).code).toBe(0);
+    expect((await ctl("get a")).stdout).toBe("a\nbefore\n");
+  },
+);
 
 test("a compacted delete is undone in etcd 3.6.0", async () => {
   const { observed, ctl } = await clusterOf(FIRST_3_6);
@@ -52,9 +53,9 @@ test("a compacted delete is undone in etcd 3.6.0", async () => {
   await ctl("del --prefix /app/");
   await observed.compact();
   await observed.restorable();
-  const { stderr } = await ctl(
+  const { code } = await ctl(
     `undo --prefix /app/ --to ${revision} --from ${observed.backups} --yes`,
   );
-  expect(stderr).not.toContain("where its history ends");
+  expect(code).toBe(0);
   expect((await ctl("get /app/a")).stdout).toBe("/app/a\nbefore\n");
 });
