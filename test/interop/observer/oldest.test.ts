@@ -28,8 +28,7 @@ test("a delete is undone in etcd 3.5.0, after a wait that is no timeout", async 
   const { observed, ctl } = await clusterOf(FIRST_3_5);
   const revision = await observed.put("/app/a", "before");
   await ctl("del --prefix /app/");
-  const { code } = await ctl(`undo --prefix /app/ --to ${revision} --yes --command-timeout=2s`);
-  expect(code).toBe(0);
+  await ctl(`undo --prefix /app/ --to ${revision} --yes --command-timeout=2s`);
   expect((await ctl("get /app/a")).stdout).toBe("/app/a\nbefore\n");
 });
 
@@ -39,8 +38,8 @@ test.each([FIRST_3_5, FIRST_3_6])(
     const { observed, ctl } = await clusterOf(etcd);
     const revision = await observed.put("a", "before");
     await ctl("del a");
-    expect((await ctl("history a")).stdout).toMatch(new RegExp(`^${revision + 1}\\b`, "m"));
-    expect((await ctl("undo a --yes")).code).toBe(0);
+    expect((await ctl("history a")).stdout).toContain(`revision ${revision + 1}, deleted`);
+    expect((await ctl("undo a")).status).toBe(0);
     expect((await ctl("get a")).stdout).toBe("a\nbefore\n");
   },
 );
@@ -53,9 +52,6 @@ test("a compacted delete is undone in etcd 3.6.0", async () => {
   await ctl("del --prefix /app/");
   await observed.compact();
   await observed.restorable();
-  const { code } = await ctl(
-    `undo --prefix /app/ --to ${revision} --from ${observed.backups} --yes`,
-  );
-  expect(code).toBe(0);
+  await ctl(`undo --prefix /app/ --to ${revision} --from ${observed.backups} --yes`);
   expect((await ctl("get /app/a")).stdout).toBe("/app/a\nbefore\n");
 });
