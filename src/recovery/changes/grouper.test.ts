@@ -39,3 +39,27 @@ test.each([
   store.write({ "/registry/secrets/shop/s": undefined }, sample.pauseMs);
   expect(store.plan()).toMatchObject([{ action: sample.action }]);
 });
+
+test.each(["a hook", "its objects"])(
+  "an uninstall is one change although it waits for %s",
+  (wait) => {
+    const [store, record] = [new Store(), "sh.helm.release.v1.r.v1"];
+    const hook = { "helm.sh/hook": "pre-delete" };
+    const remove = (pairs: object, afterMs: number) =>
+      store.write(Object.fromEntries(Object.keys(pairs).map((key) => [key, undefined])), afterMs);
+    store.write(secret(record, 1));
+    store.write(ofHelm("ConfigMap", {}), 10);
+    store.write(secret(record, 2), 10);
+    store.write(secret(record, 3), 60_000);
+    if (wait === "a hook") {
+      store.write(ofHelm("Job", hook), 10);
+      store.write(ofHelm("Job", hook, { status: { succeeded: 1 } }), 20_000);
+      store.write(secret(record, 4), 10);
+    }
+    remove(ofHelm("ConfigMap", {}), 10);
+    remove(secret(record, 0), wait === "a hook" ? 10 : 20_000);
+    store.write(secret("sh.helm.release.v1.other.v1", 2), 20_000);
+    const ids = store.changes.filter(({ isRoutine }) => !isRoutine).map(({ id }) => id);
+    expect(ids).toEqual(wait === "a hook" ? ["2-4", "5-10", "11"] : ["2-4", "5-7", "8"]);
+  },
+);
