@@ -56,7 +56,13 @@ class Site {
       .sort();
   }
 
-  member({ timeline = "1", memberId = 1n, command = "", recipients = [] as string[] } = {}) {
+  member({
+    timeline = "1",
+    memberId = 1n,
+    command = "",
+    recipients = [] as string[],
+    outvotedMs = 0,
+  } = {}) {
     const { path, clock } = this;
     const status = new BackupStatus();
     const config = { directory: path, intervalMs: HOUR_MS, keep: 2, command, bucket: "" };
@@ -105,6 +111,7 @@ class Site {
         ...common,
         memberId,
         recipients,
+        outvotedMs: outvotedMs || undefined,
         open,
         timers: systemTimers,
         leader: () => 9n,
@@ -406,4 +413,16 @@ test("a volume that holds fewer backups than it should is failing until they fit
   site.capacity = 3;
   await member.pass(1, 1000);
   expect([site.files.length, member.status.isFailing]).toEqual([1, false]);
+});
+
+test("a member whose keys were contradicted replaces its backup early, and only once", async () => {
+  const site = new Site();
+  await site.member().pass(2, 60_000);
+  const [before, outvotedMs] = [site.files, site.clock.unixMs()];
+  expect(before).toHaveLength(1);
+  await site.member({ outvotedMs }).pass(10, 60_000);
+  const repaired = site.files;
+  expect(repaired).toHaveLength(2);
+  await site.member({ outvotedMs }).pass(10, 60_000);
+  expect(site.files).toEqual(repaired);
 });

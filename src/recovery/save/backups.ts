@@ -50,6 +50,8 @@ export interface BackupsOptions {
   readonly open: () => Promise<BackupSource>;
   /** A backup of an earlier term is replaced before the interval has passed. */
   readonly termMin?: () => number;
+  /** When a majority last contradicted this member's keys. A backup from before is replaced too. */
+  readonly outvotedMs?: number | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -68,6 +70,8 @@ export class Backups {
   #isOvertaken = false;
   /** Whether the newest backup is from before the recipients were set. */
   #lacksEncrypted = false;
+  /** Whether the newest backup may have keys that a majority has contradicted. */
+  #mayBeWrong: boolean;
   /** The term of the newest backup. */
   #term = 0;
   /** Of the backups in the directory, and of those that peers report. */
@@ -88,6 +92,7 @@ export class Backups {
     const part = options.intervalMs / CHECKS_PER_INTERVAL;
     this.#checkMs = Math.min(Math.max(part, CHECK_MS_MIN), CHECK_MS_MAX);
     options.status.isEnabled = true;
+    this.#mayBeWrong = options.outvotedMs !== undefined;
     this.#ages = this.#newAges();
   }
 
@@ -208,6 +213,7 @@ export class Backups {
     const own = ownBackups(files, timeline);
     const uploadable = own.findLast(({ name }) => mayUpload(this.#options, name));
     this.#lacksEncrypted = uploadable !== own.at(-1);
+    this.#mayBeWrong &&= (own.at(-1)?.unixMs ?? 0) <= (this.#options.outvotedMs ?? 0);
     status.backupIndex = Math.max(status.backupIndex, uploadable?.record.index ?? 0);
     this.#term = Math.max(this.#term, uploadable?.record.term ?? 0);
     this.#ages.own.observe(own.map(({ unixMs }) => unixMs));
@@ -225,6 +231,7 @@ export class Backups {
       status.lacksFiles ||
       this.#term < (termMin?.() ?? 0) ||
       this.#isOvertaken ||
+      this.#mayBeWrong ||
       this.#lacksEncrypted;
     return status.lacksSnapshot || (isNeeded && clock.monotonicMs() >= this.#newChainAtMs);
   }
@@ -276,6 +283,7 @@ export class Backups {
     this.#term = source.snapshot.metadata.term;
     this.#isOvertaken = false;
     this.#lacksEncrypted = false;
+    this.#mayBeWrong = false;
     status.lacksFiles = false;
     this.#dueSinceMs = undefined;
     this.#pauseMs = 0;

@@ -139,7 +139,7 @@ async function resume(
     if (!isLost && !isCorruptStore(error)) throw error;
     const { logger } = options;
     const finding = corruptionIn(error);
-    // An outvoted member needs a Raft snapshot: without one, its archive would continue a wrong backup.
+    // An outvoted member takes its data from the others.
     if (
       !finding?.isOutvoted &&
       ((await rebuildIfDerived(disk, paths, logger)) || (await rebuildFromWal(disk, paths, logger)))
