@@ -53,7 +53,7 @@ function missingEvidence(peers: readonly PeerReport[]): string | undefined {
   const [silent, starting] = [named("silent"), named("starting")];
   const rule = "the data directory is empty, and a new cluster is created only if all members are";
   if (silent !== "")
-    return `${rule}; no response from ${silent}: start them or, only if the cluster has never run, set --rejoin=false`;
+    return `${rule}; no response from ${silent}: start them or, only if the cluster has never run, set --rejoin=false on the others`;
   if (starting === "") return undefined;
   return `${rule}; data, backups or other --initial-cluster flags at ${starting}: see their logs`;
 }
