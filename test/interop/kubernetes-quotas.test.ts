@@ -91,14 +91,21 @@ async function flood(write: (count: number) => Promise<void>): Promise<void> {
 }
 
 test.runIf(isHere)(
-  "without a reserve, a full store stops the compactions of Kubernetes",
+  "without a reserve, a full store stops the deletes of Kubernetes, but not its compactions",
   { timeout: 180_000 },
   async () => {
-    const { api, create, deleteThing, alarms } = await start();
+    const { cluster, create, deleteThing, alarms } = await start();
     await expect(flood(create)).rejects.toThrow("database space exceeded");
     expect(await alarms()).not.toEqual([]);
     await expect(deleteThing("t0")).rejects.toThrow("database space exceeded");
-    await expect.poll(() => api.log).toMatch(/compact.*database space exceeded/i);
+    const compactions = async () => {
+      const { kvs } = await cluster.ask(0, (client) =>
+        client.unary(KVService.range, { key: "compact_rev_key" }),
+      );
+      return kvs[0]?.version ?? 0;
+    };
+    const before = await compactions();
+    await expect.poll(compactions).toBeGreaterThan(before);
   },
 );
 
