@@ -23,8 +23,6 @@ import { runEtcdx } from "./etcdx-process.ts";
 const ETCD = genuineCommand() as ServerCommand;
 const FAST = ["--heartbeat-interval=10", "--election-timeout=100"];
 const MARKED = ["--bump-revision=1000", "--mark-compacted"];
-/** What that release computed in the last test: the hash of the compaction, and the current one. */
-const HASHES_OF_0_9_0 = [1_204_642_085, 564_239_839];
 const LONG = { timeout: 300_000 };
 const newPath = (): string => join(tempDir(), "new");
 
@@ -140,9 +138,9 @@ test.each<[string, History]>([
   }
 });
 
-async function peerHash(peerUrl: string, revision: number, headers = {}): Promise<unknown> {
+async function peerHash(peerUrl: string, revision: number): Promise<unknown> {
   const body = JSON.stringify({ revision });
-  const options = { headers: { ...headers, "Content-Length": body.length }, agent: false };
+  const options = { headers: { "Content-Length": body.length }, agent: false };
   const [response] = await once(
     request(`${peerUrl}/members/hashkv`, options).end(body),
     "response",
@@ -150,7 +148,7 @@ async function peerHash(peerUrl: string, revision: number, headers = {}): Promis
   return json(response);
 }
 
-test("a peer without a user agent gets the hashes of etcdx 0.9.0", LONG, async () => {
+test("after a bump, peers get the hash that clients get", LONG, async () => {
   let dataDir = "";
   for await (const restored of restores({ use: writes, flags: MARKED })) dataDir = restored;
   await withMember(etcdxCommand(), dataDir, async (client, { ports }) => {
@@ -161,12 +159,9 @@ test("a peer without a user agent gets the hashes of etcdx 0.9.0", LONG, async (
     const peerClient = new PeerClient();
     const { header } = await client.unary(MaintenanceService.status, {});
     const question = { clusterId: header?.clusterId ?? 0n, timeoutMs: LONG.timeout };
-    for (const [at, revision] of revisions.entries()) {
-      expect(await peerHash(peerUrl, revision)).toMatchObject({ hash: HASHES_OF_0_9_0[at] });
+    for (const revision of revisions) {
       const hash = await hashOf(client, revision);
-      expect(hash).not.toBe(HASHES_OF_0_9_0[at]);
-      const asEtcd = await peerHash(peerUrl, revision, { "User-Agent": "Go-http-client/1.1" });
-      expect(asEtcd).toMatchObject({ hash });
+      expect(await peerHash(peerUrl, revision)).toMatchObject({ hash });
       expect(await fetchHash(peerClient, [peerUrl], { ...question, revision })).toMatchObject({
         hash,
       });

@@ -85,7 +85,9 @@ test("our own store and a database from the same snapshot give the same output",
   const dir = tempDir();
   for (const format of ["go", "etcdx"]) {
     const words = ["snapshot", "restore", fixture("3.7.1"), "--data-dir", join(dir, format)];
-    expect((await runOwn(utilProgram, [...words, "--format", format])).code).toBe(0);
+    // Only the format of etcd has this by default.
+    const flags = ["--format", format, "--mark-compacted"];
+    expect((await runOwn(utilProgram, [...words, ...flags])).code).toBe(0);
   }
   // Contents and positions of free pages depend on the program that wrote the file.
   const rows = (text: string): readonly string[] => [
