@@ -63,3 +63,27 @@ test.each(["a hook", "its objects"])(
     expect(ids).toEqual(wait === "a hook" ? ["2-4", "5-10", "11"] : ["2-4", "5-7", "8"]);
   },
 );
+
+test("a run of Helm that waits or has failed takes no writes of other releases", () => {
+  const store = new Store();
+  const clusterWide = (kind: string, name: string, annotations: object) => {
+    const [value] = Object.values(ofHelm(kind, annotations));
+    return { [`/registry/${kind.toLowerCase()}s/${name}`]: value };
+  };
+  const hook = { "helm.sh/hook": "pre-delete" };
+  const mark = { "meta.helm.sh/release-name": "b", "meta.helm.sh/release-namespace": "shop" };
+  const record = (release: string, version: number) =>
+    secret(`sh.helm.release.v1.${release}.v1`, version);
+  for (const release of ["a", "c"])
+    for (const version of [1, 2]) store.write(record(release, version));
+  store.write(record("a", 3));
+  store.write(clusterWide("ClusterRole", "a-hook", hook), 10);
+  store.write(clusterWide("Namespace", "new", {}));
+  store.write(record("b", 1));
+  store.write(clusterWide("ClusterRole", "b-hook", hook), 10);
+  store.write(clusterWide("ClusterRole", "b", mark), 10);
+  store.write(record("b", 2), 10);
+  store.write(record("c", 3));
+  const ids = store.changes.filter(({ isRoutine }) => !isRoutine).map(({ id }) => id);
+  expect(ids).toEqual(["2-3", "4-5", "6-7", "8", "9-12", "13"]);
+});
