@@ -17,7 +17,10 @@ export interface BackupHost
   extends Pick<BackupVolumeOptions, "job" | "applied" | "storeBytes">,
     Pick<MemberTimelineOptions, "file" | "ofPeers" | "ownTag">,
     Pick<ArchiveOptions, "appliedIndex" | "revision" | "behindSinceMs" | "otherMemberIds">,
-    Pick<BackupsOptions, "others" | "isCurrent" | "leader" | "open" | "termMin" | "outvotedMs"> {
+    Pick<
+      BackupsOptions,
+      "others" | "isCurrent" | "leader" | "open" | "termMin" | "outvotedMs" | "joinedMs"
+    > {
   /** The commit index in the WAL when it was opened. */
   readonly commitAtStart: number;
   /** The last applied entry that the WAL has. */

@@ -62,6 +62,7 @@ class Site {
     command = "",
     recipients = [] as string[],
     outvotedMs = 0,
+    joinedMs = 0,
   } = {}) {
     const { path, clock } = this;
     const status = new BackupStatus();
@@ -112,6 +113,7 @@ class Site {
         memberId,
         recipients,
         outvotedMs: outvotedMs || undefined,
+        joinedMs: joinedMs || undefined,
         open,
         timers: systemTimers,
         leader: () => 9n,
@@ -425,4 +427,11 @@ test("a member whose keys were contradicted replaces its backup early, and only 
   expect(repaired).toHaveLength(2);
   await site.member({ outvotedMs }).pass(10, 60_000);
   expect(site.files).toEqual(repaired);
+});
+
+test("a member that has joined without data replaces the backup of its earlier data", async () => {
+  const site = new Site();
+  await site.member().pass(2, 60_000);
+  await site.member({ joinedMs: site.clock.unixMs() }).pass(2, 60_000);
+  expect(site.files).toHaveLength(2);
 });

@@ -52,6 +52,8 @@ export interface BackupsOptions {
   readonly termMin?: () => number;
   /** When a majority last contradicted this member's keys. A backup from before is replaced too. */
   readonly outvotedMs?: number | undefined;
+  /** When this process joined without data, which may have been deleted because it was wrong. */
+  readonly joinedMs?: number | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -92,7 +94,7 @@ export class Backups {
     const part = options.intervalMs / CHECKS_PER_INTERVAL;
     this.#checkMs = Math.min(Math.max(part, CHECK_MS_MIN), CHECK_MS_MAX);
     options.status.isEnabled = true;
-    this.#mayBeWrong = options.outvotedMs !== undefined;
+    this.#mayBeWrong = (options.outvotedMs ?? options.joinedMs) !== undefined;
     this.#ages = this.#newAges();
   }
 
@@ -213,7 +215,9 @@ export class Backups {
     const own = ownBackups(files, timeline);
     const uploadable = own.findLast(({ name }) => mayUpload(this.#options, name));
     this.#lacksEncrypted = uploadable !== own.at(-1);
-    this.#mayBeWrong &&= (own.at(-1)?.unixMs ?? 0) <= (this.#options.outvotedMs ?? 0);
+    const { outvotedMs = -1, joinedMs = -1 } = this.#options;
+    const ownMs = own.at(-1)?.unixMs;
+    this.#mayBeWrong &&= (ownMs ?? 0) <= outvotedMs || (ownMs ?? Infinity) <= joinedMs;
     status.backupIndex = Math.max(status.backupIndex, uploadable?.record.index ?? 0);
     this.#term = Math.max(this.#term, uploadable?.record.term ?? 0);
     this.#ages.own.observe(own.map(({ unixMs }) => unixMs));

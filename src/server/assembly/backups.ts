@@ -40,6 +40,7 @@ export function memberBackupJobs(parts: Parts, config: BackupConfig): BackupJobs
     leader: () => parts.member.loop.status().leader,
     open: () => parts.exportStore("database", config.recipients),
     outvotedMs: found?.problem.includes(OUTVOTED_TEXT) ? found.timeMs : undefined,
+    joinedMs: state.known && clock.unixMs(),
     status: parts.backupStatus,
     clock,
     timers,
