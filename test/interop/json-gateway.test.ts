@@ -82,12 +82,9 @@ class Asker {
   }
 }
 
-function show(answer: unknown): string {
-  return JSON.stringify(answer).replace(/"access-control[^,]*(?:, [^,]*)*",/g, "");
-}
-
 async function askAll(command: ServerCommand): Promise<unknown[]> {
-  const server = await ServerProcess.start(command, { args: ["--bcrypt-cost=4"] });
+  // Only etcd admits every origin by default.
+  const server = await ServerProcess.start(command, { args: ["--bcrypt-cost=4", "--cors=*"] });
   try {
     const asker = new Asker(server);
     const answers: unknown[] = [];
@@ -106,8 +103,8 @@ test("requests of all kinds are answered as etcd answers them", async () => {
       ? []
       : [
           `${method} ${path} ${body.slice(0, 100)} ${as}`,
-          `- ${show(theirs[at])}`,
-          `+ ${show(ours[at])}`,
+          `- ${JSON.stringify(theirs[at])}`,
+          `+ ${JSON.stringify(ours[at])}`,
         ],
   );
   expect(differences).toEqual([]);

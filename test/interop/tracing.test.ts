@@ -67,10 +67,11 @@ function described(span: CollectedSpan, all: readonly CollectedSpan[]): string {
   const events = span.events.map(({ name }) => name);
   const { name, kind, scope, resource, status } = span;
   const isRemote = parent === "" && span.parentSpanId !== "";
+  // Go's protobuf library chooses one of two spaces in its errors, by the program's build.
   return JSON.stringify([
     ...[name, kind, scope, isRemote ? "the client's" : parent, status, events],
     ...[attributes, resource].map((pairs) => Object.entries(pairs).sort()),
-  ]);
+  ]).replaceAll("\u00a0", " ");
 }
 
 async function spansOf(command: ServerCommand): Promise<string[]> {
