@@ -29,6 +29,13 @@ function isOwn(key: string, value: unknown): boolean {
   return ownValues.has(key) || (/ID$/.test(key) && String(value).length > 12);
 }
 
+/** Go 1.27 has reworded these syntax errors. Its protobuf library chooses one of two spaces by the program's build. */
+function ofAnyBuild(message: unknown): string {
+  const reworded =
+    /^invalid (escape|character ('\P{ASCII}'|.*(numeric literal|escape|in string)))|^[^:]*max depth$/u;
+  return reworded.test(`${message}`) ? "a syntax error" : `${message}`.replaceAll("\u00a0", " ");
+}
+
 /** The time left of a lease depends on the server's speed. */
 function withoutTimeLeft(value: unknown): unknown {
   const { TTL, grantedTTL } = (value ?? {}) as { TTL?: string; grantedTTL?: string };
@@ -61,7 +68,7 @@ class Asker {
     const isJson = answer.headers["content-type"] === "application/json" && said !== "";
     const parsed: unknown = isJson
       ? JSON.parse(said, (key, value: unknown) =>
-          isOwn(key, value) ? "…" : withoutTimeLeft(value),
+          isOwn(key, value) ? "…" : withoutTimeLeft(key === "message" ? ofAnyBuild(value) : value),
         )
       : said;
     this.#keepToken(asked, said);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The order of a role's permissions, compared with etcd. It decides which permission a later grant
-// replaces. docs/compatibility.md describes the one case in which it differs.
+// replaces. Only under the name `etcd` does our server accept a grant that would have no effect.
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { AuthService } from "../../src/api/gen/etcdserverpb.ts";
 import { GrpcClient } from "../support/harness/grpc-client.ts";
 import { SeededRandom } from "../support/harness/seeded-random.ts";
-import { genuineCommand, resolveServer } from "../support/harness/server-command.ts";
+import { calledEtcd, etcdxCommand, genuineCommand } from "../support/harness/server-command.ts";
 import { ServerProcess } from "../support/harness/server-process.ts";
 
 const genuine = genuineCommand();
@@ -21,7 +21,7 @@ describe("the permissions of a role", () => {
   const pick = <T>(from: readonly T[]): T => from[random.intBelow(from.length)] as T;
 
   beforeAll(async () => {
-    for (const command of [genuine, resolveServer("etcdx")]) {
+    for (const command of [genuine, calledEtcd(etcdxCommand())]) {
       if (command === undefined) throw new Error("the program is not built: npm run build");
       servers.push(await ServerProcess.start(command, {}));
     }
@@ -58,9 +58,9 @@ describe("the permissions of a role", () => {
     expect(ours).toEqual(theirs);
   });
 
-  test("keep the order of their grants in a long list with shared keys", async () => {
+  test("equal etcd's in a long list with shared keys", async () => {
     const grant = (_: unknown, at: number): Grant => [pick(["a", "b", "c"]), `z${10 + at}`, 2];
     const [theirs, ours] = await granted("shared", Array.from({ length: 40 }, grant));
-    expect(ours).toEqual(theirs?.toSorted());
+    expect(ours).toEqual(theirs);
   });
 });
