@@ -17,10 +17,7 @@ export interface BackupHost
   extends Pick<BackupVolumeOptions, "job" | "applied" | "storeBytes">,
     Pick<MemberTimelineOptions, "file" | "ofPeers" | "ownTag">,
     Pick<ArchiveOptions, "appliedIndex" | "revision" | "behindSinceMs" | "otherMemberIds">,
-    Pick<
-      BackupsOptions,
-      "others" | "isCurrent" | "leader" | "open" | "termMin" | "outvotedMs" | "joinedMs"
-    > {
+    Pick<BackupsOptions, "others" | "isCurrent" | "leader" | "open" | "termMin"> {
   /** The commit index in the WAL when it was opened. */
   readonly commitAtStart: number;
   /** The last applied entry that the WAL has. */

@@ -61,8 +61,7 @@ class Site {
     memberId = 1n,
     command = "",
     recipients = [] as string[],
-    outvotedMs = 0,
-    joinedMs = 0,
+    otherIds = [1n, 2n, 3n],
   } = {}) {
     const { path, clock } = this;
     const status = new BackupStatus();
@@ -112,8 +111,7 @@ class Site {
         ...common,
         memberId,
         recipients,
-        outvotedMs: outvotedMs || undefined,
-        joinedMs: joinedMs || undefined,
+        otherMemberIds: () => otherIds,
         open,
         timers: systemTimers,
         leader: () => 9n,
@@ -417,21 +415,15 @@ test("a volume that holds fewer backups than it should is failing until they fit
   expect([site.files.length, member.status.isFailing]).toEqual([1, false]);
 });
 
-test("a member whose keys were contradicted replaces its backup early, and only once", async () => {
+test("the backup of a member that has left the cluster is replaced early, and only once", async () => {
   const site = new Site();
   await site.member().pass(2, 60_000);
-  const [before, outvotedMs] = [site.files, site.clock.unixMs()];
-  expect(before).toHaveLength(1);
-  await site.member({ outvotedMs }).pass(10, 60_000);
-  const repaired = site.files;
-  expect(repaired).toHaveLength(2);
-  await site.member({ outvotedMs }).pass(10, 60_000);
-  expect(site.files).toEqual(repaired);
-});
-
-test("a member that has joined without data replaces the backup of its earlier data", async () => {
-  const site = new Site();
-  await site.member().pass(2, 60_000);
-  await site.member({ joinedMs: site.clock.unixMs() }).pass(2, 60_000);
-  expect(site.files).toHaveLength(2);
+  await site.member({ memberId: 2n, otherIds: [1n, 3n] }).pass(10, 60_000);
+  expect(site.files).toHaveLength(1);
+  const successor = { memberId: 4n, otherIds: [2n, 3n] };
+  await site.member(successor).pass(10, 60_000);
+  const replaced = site.files;
+  expect(replaced).toHaveLength(2);
+  await site.member(successor).pass(10, 60_000);
+  expect(site.files).toEqual(replaced);
 });

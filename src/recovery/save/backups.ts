@@ -40,6 +40,7 @@ export interface BackupsOptions {
   readonly uploads: readonly Pick<Uploads, "added" | "check" | "stop">[];
   readonly status: BackupStatus;
   readonly memberId: bigint;
+  readonly otherMemberIds: () => readonly bigint[];
   readonly leader: () => bigint;
   /** The other members that make backups and respond, with the times of their last ones. */
   readonly others: () => Promise<readonly (BackupMember & { readonly lastMs: number })[]>;
@@ -50,10 +51,6 @@ export interface BackupsOptions {
   readonly open: () => Promise<BackupSource>;
   /** A backup of an earlier term is replaced before the interval has passed. */
   readonly termMin?: () => number;
-  /** When a majority last contradicted this member's keys. A backup from before is replaced too. */
-  readonly outvotedMs?: number | undefined;
-  /** When this process joined without data, which may have been deleted because it was wrong. */
-  readonly joinedMs?: number | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -72,8 +69,8 @@ export class Backups {
   #isOvertaken = false;
   /** Whether the newest backup is from before the recipients were set. */
   #lacksEncrypted = false;
-  /** Whether the newest backup may have keys that a majority has contradicted. */
-  #mayBeWrong: boolean;
+  /** Whether the member that saved the newest backup is gone. It may have been replaced for wrong keys. */
+  #isOfFormerMember = false;
   /** The term of the newest backup. */
   #term = 0;
   /** Of the backups in the directory, and of those that peers report. */
@@ -94,7 +91,6 @@ export class Backups {
     const part = options.intervalMs / CHECKS_PER_INTERVAL;
     this.#checkMs = Math.min(Math.max(part, CHECK_MS_MIN), CHECK_MS_MAX);
     options.status.isEnabled = true;
-    this.#mayBeWrong = (options.outvotedMs ?? options.joinedMs) !== undefined;
     this.#ages = this.#newAges();
   }
 
@@ -215,9 +211,9 @@ export class Backups {
     const own = ownBackups(files, timeline);
     const uploadable = own.findLast(({ name }) => mayUpload(this.#options, name));
     this.#lacksEncrypted = uploadable !== own.at(-1);
-    const { outvotedMs = -1, joinedMs = -1 } = this.#options;
-    const ownMs = own.at(-1)?.unixMs;
-    this.#mayBeWrong &&= (ownMs ?? 0) <= outvotedMs || (ownMs ?? Infinity) <= joinedMs;
+    const { memberId, otherMemberIds } = this.#options;
+    const writer = own.at(-1)?.record.memberId ?? memberId;
+    this.#isOfFormerMember = writer !== memberId && !otherMemberIds().includes(writer);
     status.backupIndex = Math.max(status.backupIndex, uploadable?.record.index ?? 0);
     this.#term = Math.max(this.#term, uploadable?.record.term ?? 0);
     this.#ages.own.observe(own.map(({ unixMs }) => unixMs));
@@ -235,7 +231,7 @@ export class Backups {
       status.lacksFiles ||
       this.#term < (termMin?.() ?? 0) ||
       this.#isOvertaken ||
-      this.#mayBeWrong ||
+      this.#isOfFormerMember ||
       this.#lacksEncrypted;
     return status.lacksSnapshot || (isNeeded && clock.monotonicMs() >= this.#newChainAtMs);
   }
@@ -287,7 +283,7 @@ export class Backups {
     this.#term = source.snapshot.metadata.term;
     this.#isOvertaken = false;
     this.#lacksEncrypted = false;
-    this.#mayBeWrong = false;
+    this.#isOfFormerMember = false;
     status.lacksFiles = false;
     this.#dueSinceMs = undefined;
     this.#pauseMs = 0;

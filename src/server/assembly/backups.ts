@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Position } from "../../core/archive/index.ts";
-import { OUTVOTED_TEXT } from "../../member/index.ts";
 import type { BackupConfig } from "../../recovery/files/index.ts";
 import { BackupJobs } from "../../recovery/save/index.ts";
-import { lastCorruption } from "../bootstrap/index.ts";
 import { fetchLastBackup, fetchTimeline } from "../peers/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Peers } from "./peers.ts";
@@ -14,7 +12,6 @@ type Parts = MemberBase & { readonly peers: Peers };
 export function memberBackupJobs(parts: Parts, config: BackupConfig): BackupJobs {
   const { state, paths, backend, engines, clock, timers, logger } = parts;
   const { isObserver } = parts.config;
-  const found = lastCorruption(parts.disk, paths);
   return new BackupJobs({
     job: { config, identity: state.identity, paths },
     file: parts.timeline,
@@ -39,8 +36,6 @@ export function memberBackupJobs(parts: Parts, config: BackupConfig): BackupJobs
       }),
     leader: () => parts.member.loop.status().leader,
     open: () => parts.exportStore("database", config.recipients),
-    outvotedMs: found?.problem.includes(OUTVOTED_TEXT) ? found.timeMs : undefined,
-    joinedMs: state.known && clock.unixMs(),
     status: parts.backupStatus,
     clock,
     timers,

@@ -196,6 +196,7 @@ export class SimMember {
       timeline: this.#timeline,
       uploads: uploads ? [uploads.backups] : [],
       leader: () => cluster.leaderId,
+      otherMemberIds: () => peers().map((peer) => peer.memberId),
       others: async () =>
         peers().map((peer) => ({
           id: peer.memberId,
