@@ -8,7 +8,7 @@ import { durationText } from "../../base/duration-text.ts";
 import { CorruptionError, openMemoryBackend } from "../../core/backend/index.ts";
 import { needsWholeCheck } from "../../core/startup/index.ts";
 import { WalError, type WalOptions } from "../../core/wal/index.ts";
-import { isMarkedOutvoted, outvotedError } from "../../member/index.ts";
+import { OUTVOTED_TEXT, outvotedError } from "../../member/index.ts";
 import { rescue } from "./check-position.ts";
 import { checkStore, type StoredState } from "./check-store.ts";
 import { crashCount, resetCrashCount } from "./crash-count.ts";
@@ -62,7 +62,7 @@ function examineStore(
   if (toleratesCorruption === true) return checkStore(disk, paths);
   const report = markerText(disk, paths, "corrupt");
   // No check of its own pages can refute this. A forced start ends it, unless that is refused.
-  const isOutvoted = report !== undefined && isMarkedOutvoted(disk, paths.member);
+  const isOutvoted = report?.includes(OUTVOTED_TEXT) === true;
   if (isOutvoted && forceNewCluster !== true)
     throw new CorruptDataDirError(report, { cause: outvotedError() });
   if (report !== undefined && mayRejoin) {

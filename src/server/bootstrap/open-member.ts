@@ -139,7 +139,7 @@ async function resume(
     if (!isLost && !isCorruptStore(error)) throw error;
     const { logger } = options;
     const finding = corruptionIn(error);
-    // An outvoted member takes its data from the others.
+    // The WAL of an outvoted member may have the wrong keys too.
     if (
       !finding?.isOutvoted &&
       ((await rebuildIfDerived(disk, paths, logger)) || (await rebuildFromWal(disk, paths, logger)))
