@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Change } from "./change.ts";
+import { HELM, HELM_RELEASE, type ObjectWrite } from "./object-write.ts";
+
+/** Helm can wait this long for its objects, before it completes its record of the release. */
+const WAIT_MS_MAX = 30 * 60_000;
+
+/** What the writes of an action show about a run of Helm, which can pause for minutes. */
+export class HelmRun {
+  /** The name of its release, with the namespace. */
+  #release: string | undefined;
+  /** The key of the record that Helm has yet to complete. */
+  #pending: string | undefined;
+  /** The key of the record that Helm has written last, unless it has deleted that. */
+  #record: string | undefined;
+  /** The key of the hook that Helm has created last. */
+  #hook: string | undefined;
+
+  get isPending(): boolean {
+    return this.#pending !== undefined;
+  }
+
+  awaitsHook(key: string): boolean {
+    return this.isPending && this.#hook === key;
+  }
+
+  /** Never true of a delete: an upgrade also deletes an object that has moved to another release. */
+  isOfOtherRelease(write: ObjectWrite): boolean {
+    const own = this.#release;
+    return write.author === HELM && own !== undefined && (releaseOf(write) ?? own) !== own;
+  }
+
+  mayResumeWith(write: ObjectWrite, pauseMs: number): boolean {
+    return this.isPending && pauseMs <= WAIT_MS_MAX && !preparesInstall(write);
+  }
+
+  /** A write of its record may have completed the run. What follows shows whether it goes on. */
+  follow(change: Change, write: ObjectWrite): void {
+    const { name, action } = write;
+    if (write.isHelmRelease) {
+      if (change.author === HELM && action !== "deleted") this.#release ??= releaseOf(write);
+      this.#record = action === "deleted" ? undefined : name;
+      if (action === "created") this.#pending = name;
+      else if (name === this.#pending) this.#pending = undefined;
+    } else if (isHookStart(write)) {
+      this.#pending ??= this.#record;
+      this.#hook = name;
+    } else if (action === "deleted" && change.touches.get(this.#record ?? "")?.existed) {
+      // An uninstall creates no record, and can wait until its objects are gone.
+      this.#pending ??= this.#record;
+    }
+  }
+}
+
+/** Undefined for an object without Helm's mark, such as a hook or an encrypted one. */
+function releaseOf({ label, namespace, object }: ObjectWrite): string | undefined {
+  const recorded = HELM_RELEASE.exec(label)?.[1];
+  if (recorded !== undefined) return `${namespace}/${recorded}`;
+  const { annotations = {} } = object?.metadata ?? {};
+  const name = annotations["meta.helm.sh/release-name"];
+  return name && `${annotations["meta.helm.sh/release-namespace"]}/${name}`;
+}
+
+/** Helm creates the namespace and the definitions of a release before its record, and without its mark. */
+function preparesInstall(write: ObjectWrite): boolean {
+  const isUnmarked = releaseOf(write) === undefined && !isHookStart(write);
+  const isClusterWide = write.namespace === "" || write.kind === "Namespace";
+  return write.action === "created" && isClusterWide && isUnmarked;
+}
+
+function isHookStart({ author, action, object }: ObjectWrite): boolean {
+  const isHook = "helm.sh/hook" in (object?.metadata.annotations ?? {});
+  return author === HELM && action === "created" && isHook;
+}
