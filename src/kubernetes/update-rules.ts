@@ -32,9 +32,7 @@ export function concernedRule(
 export function hasUpdateRule({ spec: { versions = [], validation } }: StoredObject): boolean {
   const hasRule = (schema: Schema | boolean | undefined): boolean =>
     typeof schema === "object" &&
-    (schema["x-kubernetes-validations"]?.some(
-      ({ rule = "" }) => /\boldSelf\b/.test(rule) && !IMMUTABLE.test(rule),
-    ) ||
+    (oneWayRules(schema).length > 0 ||
       [schema.items, schema.additionalProperties, ...Object.values(schema.properties ?? {})].some(
         hasRule,
       ));
@@ -42,11 +40,15 @@ export function hasUpdateRule({ spec: { versions = [], validation } }: StoredObj
   return schemas.some((schema) => hasRule(schema?.openAPIV3Schema));
 }
 
+/** The rules that may allow an update, and forbid the way back. */
+function oneWayRules(schema: Schema): string[] {
+  const rules = (schema["x-kubernetes-validations"] ?? []).map(({ rule = "" }) => rule);
+  return rules.filter((rule) => /\boldSelf\b/.test(rule) && !IMMUTABLE.test(rule));
+}
+
 function ruleIn(schema: Schema | undefined, next: unknown, now: unknown): string | undefined {
   if (schema === undefined || isEqual(next, now)) return undefined;
-  const rules = (schema["x-kubernetes-validations"] ?? []).map(({ rule = "" }) => rule);
   const readsChange = (rule: string): boolean =>
-    /\boldSelf\b/.test(rule) &&
     [...rule.matchAll(FIELD)].some(([, has, path = "", end]) => {
       // A name that CEL has escaped stands for all fields.
       const names = path
@@ -60,16 +62,17 @@ function ruleIn(schema: Schema | undefined, next: unknown, now: unknown): string
     });
   // A rule for updates applies only to a field that exists before and after.
   if (next === undefined || now === undefined) return undefined;
-  const own = rules.find((rule) => !IMMUTABLE.test(rule) && readsChange(rule));
+  const own = oneWayRules(schema).find(readsChange);
   if (own !== undefined) return own;
   const { properties, items, additionalProperties: others } = schema;
   const keys = schema["x-kubernetes-list-map-keys"];
+  const keyOf = (item: unknown) => exactJson(keys?.map((key) => memberOf(item, key) ?? null));
+  const paired =
+    keys && Array.isArray(next) ? new Map(next.map((item) => [keyOf(item), item])) : undefined;
   for (const name of typeof now === "object" ? Object.keys(now ?? {}) : []) {
     const child = items ?? properties?.[name] ?? (typeof others === "object" ? others : undefined);
     const present = memberOf(now, name);
-    const isSameItem = (item: unknown) =>
-      keys?.every((key) => isEqual(memberOf(item, key), memberOf(present, key)));
-    const other = keys && Array.isArray(next) ? next.find(isSameItem) : memberOf(next, name);
+    const other = paired ? paired.get(keyOf(present)) : memberOf(next, name);
     const rule = ruleIn(child, other, present);
     if (rule !== undefined) return rule;
   }

@@ -30,27 +30,29 @@ const DEPENDENTS_DENIED = `cannot check which other objects Kubernetes would del
 
 const unchecked = (name: string): string =>
   `cannot check the plan against ${escapeForTerminal(bytesOf(name))}: ${DENIED}`;
+const mayForbid = (definition: string): string =>
+  `a rule of ${escapeForTerminal(bytesOf(definition))} may forbid the way back, and its resources are encrypted; correct them with kubectl edit, which checks that`;
 
-/** Reads only what the steps need. What the user may not read stays unknown. */
-export async function readSurroundings(
-  cluster: Cluster,
-  steps: readonly Step[],
-): Promise<Surroundings & { readonly doubts: readonly string[] }> {
+/** The keys and prefixes that the steps must be checked against. */
+function neededBy(steps: readonly Step[]) {
   const [probed, listed, serviceLists] = [new Set<string>(), new Set<string>(), new Set<string>()];
   const [owned, defined, claimed] = [[] as string[], new Set<string>(), new Set<string>()];
-  for (const { name, action, before, now } of steps.filter(isWrite)) {
+  /** The definitions of the encrypted resources that the steps overwrite. */
+  const hidden = new Set<string>();
+  for (const { name, action, before, now, modRevision } of steps.filter(isWrite)) {
     const object = action === "restore" ? StoredObject.of(name, before?.value) : now;
     const { root = "", namespace = "" } = locate(name) ?? {};
     const isOpaque = action === "restore" && before && isOpaqueObject(name, before.value);
     if (namespace !== "" && action === "restore" && (object || isOpaque))
       probed.add(namespaceKey(root, namespace)).add(namespaceKey(root, "default"));
+    const definition = definitionKey(name);
+    if (definition !== undefined && isOpaque && modRevision > 0) hidden.add(definition);
     if (object === undefined) continue;
     if (action === "delete") {
       for (const prefix of contentPrefixes(name, object)) listed.add(prefix);
       owned.push(...ownedPrefixes(name, object));
       continue;
     }
-    const definition = definitionKey(name);
     if (definition !== undefined) {
       defined.add(definition);
       probed.add(namespaceKey(root, "default"));
@@ -59,9 +61,18 @@ export async function readSurroundings(
     const volume = volumeKey(root, object);
     if (volume !== undefined) claimed.add(volume);
   }
+  return { probed, listed, serviceLists, owned, defined, claimed, hidden };
+}
+
+/** Reads only what the steps need. What the user may not read stays unknown. */
+export async function readSurroundings(
+  cluster: Cluster,
+  steps: readonly Step[],
+): Promise<Surroundings & { readonly doubts: readonly string[] }> {
+  const { probed, listed, serviceLists, owned, defined, claimed, hidden } = neededBy(steps);
   const adopted = await unlessDenied(readAdoptions(cluster, steps));
   const found = {
-    doubts: [...(adopted ? [] : [DEPENDENTS_DENIED]), ...(await hiddenUpdates(cluster, steps))],
+    doubts: adopted ? [] : [DEPENDENTS_DENIED],
     absent: new Set<string>(),
     contents: new Map<string, string[]>(),
     ownerless: await ownerlessUnder(cluster, owned),
@@ -70,10 +81,13 @@ export async function readSurroundings(
     definitions: new Map<string, StoredObject>(),
     adopted: adopted ?? new Map(),
   };
-  for (const name of [...defined, ...claimed]) {
+  for (const name of new Set([...defined, ...hidden, ...claimed])) {
     const pairs = (await unlessDenied(get(cluster, name, false)))?.kvs;
     const object = StoredObject.of(name, pairs?.[0] && copyBytes(pairs[0].value));
     if (pairs === undefined) found.doubts.push(unchecked(name));
+    if (hidden.has(name) && pairs?.length && (object === undefined || hasUpdateRule(object)))
+      found.doubts.push(mayForbid(name));
+    if (!defined.has(name) && !claimed.has(name)) continue;
     if (pairs?.length === 0) found.absent.add(name);
     if (object !== undefined)
       (defined.has(name) ? found.definitions : found.volumes).set(name, object);
@@ -97,25 +111,6 @@ export async function readSurroundings(
     }
   }
   return found;
-}
-
-/** The doubts about encrypted custom resources that the steps overwrite. */
-async function hiddenUpdates(cluster: Cluster, steps: readonly Step[]): Promise<string[]> {
-  const updates = steps.filter(
-    ({ name, action, before, modRevision }) =>
-      action === "restore" && modRevision > 0 && before && isOpaqueObject(name, before.value),
-  );
-  const doubts: string[] = [];
-  for (const name of new Set(updates.flatMap((step) => definitionKey(step.name) ?? []))) {
-    const pairs = (await unlessDenied(get(cluster, name, false)))?.kvs;
-    const definition = StoredObject.of(name, pairs?.[0] && copyBytes(pairs[0].value));
-    if (pairs === undefined) doubts.push(unchecked(name));
-    else if (pairs.length > 0 && (definition === undefined || hasUpdateRule(definition)))
-      doubts.push(
-        `a rule of ${escapeForTerminal(bytesOf(name))} may forbid the way back, and its resources are encrypted; correct them with kubectl edit, which checks that`,
-      );
-  }
-  return doubts;
 }
 
 async function ownerlessUnder(cluster: Cluster, prefixes: readonly string[]): Promise<Set<string>> {
