@@ -113,6 +113,8 @@ async function quotaShareOf({ endpoints }: TestCluster): Promise<number> {
       Number(values["etcd_mvcc_db_total_size_in_bytes"]) /
       Number(values["etcd_server_quota_backend_bytes"]),
   );
+  if (!shares.every(Number.isFinite))
+    throw new Error(`a member exports no size or no quota; the shares are ${shares.join(", ")}`);
   return Math.max(...shares);
 }
 
