@@ -15,14 +15,16 @@ export interface Distance {
   readonly isClose: boolean;
   /** Whether both have set the same fields, or have created or deleted the same kind. */
   readonly isAlike: boolean;
-  /** Whether the action is a release of Helm that is not complete yet. */
+  /** Whether the action is a run of Helm that may be waiting for its objects. */
   readonly isPending: boolean;
+  /** Whether it is a run of Helm that has yet to write its record for the last time. */
+  readonly isUnfinished: boolean;
 }
 
 /** Whether a write belongs to the action that has made a change so far. */
 export function continues(change: Change, write: ObjectWrite, distance: Distance): boolean {
   const { author, action, namespace, name } = write;
-  const { hasPaused, isClose, isAlike, isPending } = distance;
+  const { hasPaused, isClose, isAlike, isPending, isUnfinished } = distance;
   const isHere = change.places.has(namespace);
   // Each run of Helm begins with a new record.
   if (write.isHelmRelease && action === "created")
@@ -30,8 +32,10 @@ export function continues(change: Change, write: ObjectWrite, distance: Distance
   if (author === HELM && isPending) return isHere || !write.isHelmRelease;
   if (hasPaused) return false;
   // Helm deletes too, and its encrypted Secrets have no author.
-  if (change.author === HELM)
-    return [HELM, DELETE, UNKNOWN].includes(author) && (isHere || (isClose && namespace === ""));
+  if (change.author === HELM) {
+    const mayBeElsewhere = namespace === "" || (isUnfinished && write.object === undefined);
+    return [HELM, DELETE, UNKNOWN].includes(author) && (isHere || (isClose && mayBeElsewhere));
+  }
   const touch = change.touches.get(name);
   if (change.author === DIRECT)
     return author === DIRECT || (isClose && (touch !== undefined || author === UNKNOWN));

@@ -7,6 +7,11 @@ const secret = (name: string, version: number) => ({
   [`/registry/secrets/shop/${name}`]: Buffer.from(`k8s:enc:aescbc:v1:k:${version}`),
 });
 
+const idsOf = ({ changes }: Store) =>
+  changes.filter(({ isRoutine }) => !isRoutine).map(({ id }) => id);
+const without = (pairs: object) =>
+  Object.fromEntries(Object.keys(pairs).map((key) => [key, undefined]));
+
 function ofHelm(kind: string, annotations: object, more: object = {}) {
   const metadata = { uid: kind, annotations, managedFields: [{ manager: "helm" }] };
   const value = Buffer.from(JSON.stringify({ apiVersion: "v1", kind, metadata, ...more }));
@@ -24,10 +29,7 @@ test("an upgrade of Helm is one change although it waits for a hook", () => {
   store.write(secret("password", 2), 10);
   store.write(ofHelm("ConfigMap", {}), 10);
   store.write(secret(record, 3), 20_000);
-  expect(store.changes.filter(({ isRoutine }) => !isRoutine).map(({ id }) => id)).toEqual([
-    "2",
-    "3-9",
-  ]);
+  expect(idsOf(store)).toEqual(["2", "3-9"]);
 });
 
 test.each([
@@ -45,8 +47,7 @@ test.each(["a hook", "its objects"])(
   (wait) => {
     const [store, record] = [new Store(), "sh.helm.release.v1.r.v1"];
     const hook = { "helm.sh/hook": "pre-delete" };
-    const remove = (pairs: object, afterMs: number) =>
-      store.write(Object.fromEntries(Object.keys(pairs).map((key) => [key, undefined])), afterMs);
+    const remove = (pairs: object, afterMs: number) => store.write(without(pairs), afterMs);
     store.write(secret(record, 1));
     store.write(ofHelm("ConfigMap", {}), 10);
     store.write(secret(record, 2), 10);
@@ -59,7 +60,7 @@ test.each(["a hook", "its objects"])(
     remove(ofHelm("ConfigMap", {}), 10);
     remove(secret(record, 0), wait === "a hook" ? 10 : 20_000);
     store.write(secret("sh.helm.release.v1.other.v1", 2), 20_000);
-    const ids = store.changes.filter(({ isRoutine }) => !isRoutine).map(({ id }) => id);
+    const ids = idsOf(store);
     expect(ids).toEqual(wait === "a hook" ? ["2-4", "5-10", "11"] : ["2-4", "5-7", "8"]);
   },
 );
@@ -84,6 +85,84 @@ test("a run of Helm that waits or has failed takes no writes of other releases",
   store.write(clusterWide("ClusterRole", "b", mark), 10);
   store.write(record("b", 2), 10);
   store.write(record("c", 3));
-  const ids = store.changes.filter(({ isRoutine }) => !isRoutine).map(({ id }) => id);
+  const ids = idsOf(store);
   expect(ids).toEqual(["2-3", "4-5", "6-7", "8", "9-12", "13"]);
 });
+
+const RECORD = "sh.helm.release.v1.r.v";
+
+function marked(kind: string, path: string, release = "r") {
+  const mark = { "meta.helm.sh/release-name": release, "meta.helm.sh/release-namespace": "shop" };
+  const [value] = Object.values(ofHelm(kind, mark));
+  return { [`/registry/${kind.toLowerCase()}s/${path}`]: value };
+}
+
+test("a delete belongs to the run of its release, in any namespace and beside another run", () => {
+  const store = new Store();
+  const objects = [marked("Role", "kube-system/r"), marked("ConfigMap", "shop/r")];
+  for (const pairs of [secret(`${RECORD}1`, 1), secret(`${RECORD}1`, 2), ...objects])
+    store.write(pairs, 10);
+  store.write(secret(`${RECORD}2`, 1));
+  store.write(secret("sh.helm.release.v1.other.v1", 1), 10);
+  for (const pairs of objects) store.write(without(pairs), 10);
+  expect(idsOf(store).slice(-2)).toEqual(["6-9", "7"]);
+});
+
+test("an uninstall does not continue the undo of an upgrade", () => {
+  const [store, service] = [new Store(), marked("Service", "shop/r")];
+  for (const version of [0, 1]) store.write(secret(`${RECORD}1`, version), 10);
+  store.write(secret(`${RECORD}2`, 1));
+  for (const pairs of [service, secret(`${RECORD}1`, 2), secret(`${RECORD}2`, 2)])
+    store.write(pairs, 10);
+  store.write(without(secret(`${RECORD}2`, 0)));
+  for (const pairs of [secret(`${RECORD}1`, 1), without(service)]) store.write(pairs, 10);
+  store.write(secret(`${RECORD}1`, 3));
+  expect(idsOf(store).slice(-2)).toEqual(["8-10", "11"]);
+});
+
+test.each([
+  { kind: "encrypted", record: (version: number) => secret(`${RECORD}1`, version) },
+  {
+    kind: "plain",
+    record: (version: number) => ({
+      [`/registry/secrets/shop/${RECORD}1`]: Object.values(
+        ofHelm("Secret", {}, { data: { version } }),
+      )[0],
+    }),
+  },
+])("an uninstall does not continue the undo that has restored its $kind record", ({ record }) => {
+  const store = new Store();
+  for (const version of [1, 2]) store.write(record(version), 10);
+  for (const version of [3, 4]) {
+    if (version === 4) store.write(record(2));
+    store.write(record(version));
+    store.write(without(record(0)), 10);
+  }
+  expect(idsOf(store)).toEqual(["2-3", "4-5", "6", "7-8"]);
+});
+
+test("the definitions of the next install are no part of a run that has just ended", () => {
+  const store = new Store();
+  for (const version of [1, 2]) store.write(secret(`${RECORD}1`, version), 10);
+  const [definition] = Object.values(ofHelm("CustomResourceDefinition", {}));
+  store.write(
+    { "/registry/apiextensions.k8s.io/customresourcedefinitions/w.a.io": definition },
+    10,
+  );
+  expect(idsOf(store)).toEqual(["2-3", "4"]);
+});
+
+test.each([
+  { others: [], parts: [`${RECORD}1`, "s"] },
+  { others: [marked("Role", "other/role")], parts: [`${RECORD}1,s,role`] },
+])(
+  "an encrypted object in another namespace needs a sign that Helm writes there",
+  async (sample) => {
+    const store = new Store();
+    const elsewhere = { "/registry/secrets/other/s": Buffer.from("k8s:enc:aescbc:v1:k:1") };
+    for (const pairs of [secret(`${RECORD}1`, 1), elsewhere, ...sample.others])
+      store.write(pairs, 10);
+    store.write(secret(`${RECORD}1`, 2), 10);
+    expect(await store.parts()).toEqual(sample.parts);
+  },
+);

@@ -12,10 +12,12 @@ export class HelmRun {
   #release: string | undefined;
   /** The key of the record that Helm has yet to complete. */
   #pending: string | undefined;
-  /** The key of the record that Helm has written last, unless it has deleted that. */
+  /** The key of the record that Helm has written last, unless it has deleted one. */
   #record: string | undefined;
   /** The key of the hook that Helm has created last. */
   #hook: string | undefined;
+  /** An uninstall deletes its records last. An undo deletes one first, and waits for nothing. */
+  #hasDeletedRecord = false;
 
   get isPending(): boolean {
     return this.#pending !== undefined;
@@ -25,31 +27,48 @@ export class HelmRun {
     return this.isPending && this.#hook === key;
   }
 
+  /** Whether it has yet to complete its record. An uninstall begins with a write of an older one. */
+  isUnfinished(change: Change): boolean {
+    return this.isPending || this.#hasOlderRecord(change);
+  }
+
   /** Never true of a delete: an upgrade also deletes an object that has moved to another release. */
   isOfOtherRelease(write: ObjectWrite): boolean {
     const own = this.#release;
-    return write.author === HELM && own !== undefined && (releaseOf(write) ?? own) !== own;
+    if (write.author !== HELM || own === undefined) return false;
+    return (releaseOf(write) ?? own) !== own || preparesInstall(write);
   }
 
-  mayResumeWith(write: ObjectWrite, pauseMs: number): boolean {
-    return this.isPending && pauseMs <= WAIT_MS_MAX && !preparesInstall(write);
+  isOwnDelete(write: ObjectWrite): boolean {
+    const own = this.#release;
+    return write.action === "deleted" && own !== undefined && releaseOf(write) === own;
+  }
+
+  mayResumeAfter(pauseMs: number): boolean {
+    return this.isPending && pauseMs <= WAIT_MS_MAX;
   }
 
   /** A write of its record may have completed the run. What follows shows whether it goes on. */
   follow(change: Change, write: ObjectWrite): void {
     const { name, action } = write;
+    if (change.author !== HELM) return;
     if (write.isHelmRelease) {
-      if (change.author === HELM && action !== "deleted") this.#release ??= releaseOf(write);
-      this.#record = action === "deleted" ? undefined : name;
+      if (action === "deleted") this.#hasDeletedRecord = true;
+      else this.#release ??= releaseOf(write);
+      this.#record = this.#hasDeletedRecord ? undefined : name;
       if (action === "created") this.#pending = name;
       else if (name === this.#pending) this.#pending = undefined;
     } else if (isHookStart(write)) {
       this.#pending ??= this.#record;
       this.#hook = name;
-    } else if (action === "deleted" && change.touches.get(this.#record ?? "")?.existed) {
+    } else if (action === "deleted" && this.#hasOlderRecord(change)) {
       // An uninstall creates no record, and can wait until its objects are gone.
       this.#pending ??= this.#record;
     }
+  }
+
+  #hasOlderRecord({ touches }: Change): boolean {
+    return touches.get(this.#record ?? "")?.existed === true;
   }
 }
 
