@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { AlarmType } from "../../api/gen/etcdserverpb.ts";
 import type { Position } from "../../core/archive/index.ts";
 import type { BackupConfig } from "../../recovery/files/index.ts";
 import { BackupJobs } from "../../recovery/save/index.ts";
 import { fetchLastBackup, fetchTimeline } from "../peers/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Peers } from "./peers.ts";
+
+const CORRUPT_TEXT =
+  "the alarm CORRUPT names this member, so its keys may be wrong; replace it (etcdctl member remove, add)";
 
 type Parts = MemberBase & { readonly peers: Peers };
 
@@ -35,7 +39,12 @@ export function memberBackupJobs(parts: Parts, config: BackupConfig): BackupJobs
         return last && { id, ...last };
       }),
     leader: () => parts.member.loop.status().leader,
-    open: () => parts.exportStore("database", config.recipients),
+    open: async () => {
+      // Its backups would pass every check, and replace the good ones.
+      if (engines.alarms.has(state.identity.memberId, AlarmType.CORRUPT))
+        throw new Error(CORRUPT_TEXT);
+      return parts.exportStore("database", config.recipients);
+    },
     status: parts.backupStatus,
     clock,
     timers,
