@@ -57,9 +57,8 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
       ? await findChange(quiet, range, id)
       : await changeOfRevisions(quiet, range, [id, ...more]);
     const start = binaryString(encodeText(prefix));
-    const touches = new Map(
-      [...change.touches].filter(([name]) => name.startsWith(start) && selection.has(name)),
-    );
+    const isSelected = (name: string): boolean => name.startsWith(start) && selection.has(name);
+    const touches = new Map([...change.touches].filter(([name]) => isSelected(name)));
     const present = await readKeys(cluster, touches.keys());
     const leases = new Set([...touches.values()].flatMap(({ before }) => before?.lease || []));
     const expiredLeases = await expiredAmong(cluster, [...leases]);
@@ -76,7 +75,7 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
         `the change has no key under ${printable(prefix)}, or none that the selection includes`,
       );
     const parts = values.changed("change") ? await selectedParts(cluster, change, touches) : [];
-    const mixed = parts.length > 1 ? [mixedText({ call, session }, change, parts, prefix)] : [];
+    const mixed = mixedDoubts({ call, session }, change, parts, prefix, isSelected);
     const later = gaps.filter(({ revision }) => revision >= change.first).map(({ text }) => text);
     const left = change.touches.size - touches.size;
     const title = values.changed("change")
@@ -124,28 +123,44 @@ async function selectedParts(
     .filter((names) => names.length > 0);
 }
 
-function mixedText(
+/** Empty if the change is known to be one action, and all of it. */
+function mixedDoubts(
   query: { readonly call: Call; readonly session: Session },
-  { id, touches, isOfKubernetes }: Change,
+  change: Change,
   parts: readonly (readonly string[])[],
   prefix: string,
-): string {
-  const lineOf = (names: readonly string[], what?: string): string => {
+  isSelected: (name: string) => boolean,
+): string[] {
+  const { id, last, touches, isOfKubernetes } = change;
+  // Helm writes its record last.
+  const nearby = change.nearby.filter(({ name, revision }) => revision < last && isSelected(name));
+  const count = parts.length + new Set(nearby.map(({ name }) => name)).size;
+  if (count < 2) return [];
+  const lineOf = (names: readonly string[], what?: string, more: number[] = []): string => {
     const wanted = new Set(names);
     const own = new Map([...touches].filter(([name]) => wanted.has(name)));
-    const revisions = revisionsText([...new Set([...own.values()].flatMap((t) => t.revisions))]);
+    const written = [...own.values()].flatMap((touch) => touch.revisions);
+    const revisions = revisionsText([...new Set([...written, ...more])]);
     const words = `undo --revisions ${revisions}`;
     const command = commandFor(query, words, prefix ? ["--prefix"] : [], prefix || undefined);
     return `  ${what ?? printable(whatOf({ touches: own, isOfKubernetes }))}: ${command}`;
   };
-  return [
-    `change ${id} may be ${parts.length} unrelated actions, since etcd does not record who has made them. Revert those that you mean:`,
+  const revisionsOf = (writes: typeof nearby) => writes.map(({ revision }) => revision);
+  const others = [...Map.groupBy(nearby, ({ name }) => name)].slice(0, PARTS_MAX);
+  const lines = [
     ...parts.slice(0, PARTS_MAX).map((names) => lineOf(names)),
-    ...(parts.length > PARTS_MAX
-      ? [`  and ${parts.length - PARTS_MAX} more, of which --match selects one`]
-      : []),
-    lineOf(parts.flat(), "all of them"),
-  ].join("\n");
+    ...others.map(([name, writes]) =>
+      lineOf([], `encrypted ${escapeForTerminal(bytesOf(name))}`, revisionsOf(writes)),
+    ),
+  ].slice(0, PARTS_MAX);
+  const subject = nearby.length > 0 ? `${id} and the writes beside it` : id;
+  const text = [
+    `change ${subject} may be ${count} unrelated actions, since etcd does not record who has made them. Revert those that you mean:`,
+    ...lines,
+    ...(count > PARTS_MAX ? [`  and ${count - PARTS_MAX} more, of which --match selects one`] : []),
+    lineOf(parts.flat(), "all of them", revisionsOf(nearby)),
+  ];
+  return [text.join("\n")];
 }
 
 /** After a restore, a revision can mean a write of each of two timelines. */

@@ -49,6 +49,8 @@ export class Change {
   readonly places = new Set<string>();
   /** By the key, as a binary string. */
   readonly touches = new Map<string, Touch>();
+  /** The encrypted writes of other changes that this run of Helm may have made, if it keeps its values. */
+  readonly nearby: { readonly name: string; readonly revision: number }[] = [];
   writes = 0;
 
   constructor(

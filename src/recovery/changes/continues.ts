@@ -15,16 +15,14 @@ export interface Distance {
   readonly isClose: boolean;
   /** Whether both have set the same fields, or have created or deleted the same kind. */
   readonly isAlike: boolean;
-  /** Whether the action is a run of Helm that may be waiting for its objects. */
+  /** Whether the action is a release of Helm that is not complete yet. */
   readonly isPending: boolean;
-  /** Whether it is a run of Helm that has yet to write its record for the last time. */
-  readonly isUnfinished: boolean;
 }
 
 /** Whether a write belongs to the action that has made a change so far. */
 export function continues(change: Change, write: ObjectWrite, distance: Distance): boolean {
   const { author, action, namespace, name } = write;
-  const { hasPaused, isClose, isAlike, isPending, isUnfinished } = distance;
+  const { hasPaused, isClose, isAlike, isPending } = distance;
   const isHere = change.places.has(namespace);
   // Each run of Helm begins with a new record.
   if (write.isHelmRelease && action === "created")
@@ -32,10 +30,8 @@ export function continues(change: Change, write: ObjectWrite, distance: Distance
   if (author === HELM && isPending) return isHere || !write.isHelmRelease;
   if (hasPaused) return false;
   // Helm deletes too, and its encrypted Secrets have no author.
-  if (change.author === HELM) {
-    const mayBeElsewhere = namespace === "" || (isUnfinished && write.object === undefined);
-    return [HELM, DELETE, UNKNOWN].includes(author) && (isHere || (isClose && mayBeElsewhere));
-  }
+  if (change.author === HELM)
+    return [HELM, DELETE, UNKNOWN].includes(author) && (isHere || (isClose && namespace === ""));
   const touch = change.touches.get(name);
   if (change.author === DIRECT)
     return author === DIRECT || (isClose && (touch !== undefined || author === UNKNOWN));

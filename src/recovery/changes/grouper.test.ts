@@ -152,17 +152,25 @@ test("the definitions of the next install are no part of a run that has just end
   expect(idsOf(store)).toEqual(["2-3", "4"]);
 });
 
-test.each([
-  { others: [], parts: [`${RECORD}1`, "s"] },
-  { others: [marked("Role", "other/role")], parts: [`${RECORD}1,s,role`] },
-])(
-  "an encrypted object in another namespace needs a sign that Helm writes there",
-  async (sample) => {
-    const store = new Store();
-    const elsewhere = { "/registry/secrets/other/s": Buffer.from("k8s:enc:aescbc:v1:k:1") };
-    for (const pairs of [secret(`${RECORD}1`, 1), elsewhere, ...sample.others])
-      store.write(pairs, 10);
-    store.write(secret(`${RECORD}1`, 2), 10);
-    expect(await store.parts()).toEqual(sample.parts);
-  },
-);
+test("a delete does not belong to a run of its release that has ended", () => {
+  const [store, moved] = [new Store(), marked("ConfigMap", "shop/moved")];
+  for (const pairs of [secret(`${RECORD}1`, 1), moved, secret(`${RECORD}1`, 2)])
+    store.write(pairs, 10);
+  store.write(secret("sh.helm.release.v1.former.v2", 1), 100);
+  store.write(without(moved), 10);
+  expect(idsOf(store)).toEqual(["2-4", "5-6"]);
+});
+
+test("encrypted writes in another namespace join no run of Helm, but are noted there", () => {
+  const store = new Store();
+  const elsewhere = (name: string) => ({
+    [`/registry/secrets/other/${name}`]: Buffer.from("k8s:enc:aescbc:v1:k:1"),
+  });
+  store.write(secret(`${RECORD}1`, 1));
+  for (const name of ["a", "b"]) store.write(elsewhere(name), 300);
+  store.write(elsewhere("while-it-waits"));
+  store.write(secret(`${RECORD}1`, 2));
+  store.write(elsewhere("afterwards"), 10);
+  const [run] = store.changes;
+  expect([run?.touches.size, run?.nearby.map(({ revision }) => revision)]).toEqual([1, [3, 4]]);
+});

@@ -34,11 +34,9 @@ export async function separateActions(change: Change, readOlder: ReadOlder): Pro
       return { name, namespace: locate(name)?.namespace ?? "", touch, object };
     });
   const isLoose = looseTest(change, members);
-  const joinable = change.author === HELM ? withoutStrays(members) : members;
-  const isSure = joinable.length === members.length && !members.some(isLoose);
-  if (change.first === change.last || isSure) return [[...change.touches.keys()]];
+  if (change.first === change.last || !members.some(isLoose)) return [[...change.touches.keys()]];
   const parts = new Parts();
-  if (change.author === HELM) joinReleases(joinable, isLoose, parts);
+  if (change.author === HELM) joinReleases(members, isLoose, parts);
   else {
     for (const member of members) if (!isLoose(member)) parts.join(member.name, "authored");
     joinReferences(members, parts);
@@ -64,15 +62,6 @@ function looseTest(change: Change, members: readonly Member[]): (member: Member)
     if (authored.length === 0) return object === undefined;
     return revisions.some((revision) => revision < first || revision > last);
   };
-}
-
-/** Leaves out the encrypted objects of namespaces in which Helm has written nothing that is known to be its own. */
-function withoutStrays(members: readonly Member[]): Member[] {
-  const known = members.filter(
-    ({ touch, object }) => object !== undefined || HELM_RELEASE.test(touch.label),
-  );
-  const places = new Set(["", ...known.map(({ namespace }) => namespace)]);
-  return members.filter(({ namespace }) => places.has(namespace));
 }
 
 /** Helm marks its objects. Of an encrypted one, it is only known that Helm was running. */
