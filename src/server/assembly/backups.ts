@@ -4,12 +4,13 @@ import { AlarmType } from "../../api/gen/etcdserverpb.ts";
 import type { Position } from "../../core/archive/index.ts";
 import type { BackupConfig } from "../../recovery/files/index.ts";
 import { BackupJobs } from "../../recovery/save/index.ts";
+import { WHOLE_CLUSTER } from "../jobs/index.ts";
 import { fetchLastBackup, fetchTimeline } from "../peers/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Peers } from "./peers.ts";
 
 const CORRUPT_TEXT =
-  "the alarm CORRUPT names this member, so its keys may be wrong; replace it (etcdctl member remove, add)";
+  "the alarm CORRUPT is active, and the keys of this member may be wrong; run etcdx doctor";
 
 type Parts = MemberBase & { readonly peers: Peers };
 
@@ -41,7 +42,8 @@ export function memberBackupJobs(parts: Parts, config: BackupConfig): BackupJobs
     leader: () => parts.member.loop.status().leader,
     open: async () => {
       // Its backups would pass every check, and replace the good ones.
-      if (engines.alarms.has(state.identity.memberId, AlarmType.CORRUPT))
+      const ids = [state.identity.memberId, WHOLE_CLUSTER];
+      if (ids.some((id) => engines.alarms.has(id, AlarmType.CORRUPT)))
         throw new Error(CORRUPT_TEXT);
       return parts.exportStore("database", config.recipients);
     },

@@ -17,7 +17,12 @@ export { AppendMonitor } from "./append-monitor.ts";
 export { AutoCompaction } from "./auto-compaction.ts";
 export { ClusterVersionMonitor } from "./cluster-version.ts";
 export { compactionSchedule } from "./compaction-schedule.ts";
-export { CorruptionCheck, isContradicted, type PeerHash } from "./corruption-check.ts";
+export {
+  CorruptionCheck,
+  isContradicted,
+  type PeerHash,
+  WHOLE_CLUSTER,
+} from "./corruption-check.ts";
 export { FilePurge, type LimitedFiles } from "./file-purge.ts";
 export { FileWatch } from "./file-watch.ts";
 export { largestFolders } from "./largest-folders.ts";

@@ -273,14 +273,23 @@ test("a CORRUPT alarm is disarmed only if its member was removed", async () => {
   }, PATIENCE);
 });
 
-test("a member saves no backups while a CORRUPT alarm names it", async () => {
-  const { client, lines } = await startMember(`--backup-dir=${tempDir()}`, "--backup-interval=1s");
-  const { header } = await client.unary(MaintenanceService.status, {});
-  const alarm = { memberID: header?.memberId ?? 0n, alarm: AlarmType.CORRUPT };
-  const { ACTIVATE, DEACTIVATE } = AlarmRequest_AlarmAction;
-  const last = () => lines.findLast(({ message }) => /(made|make) a backup/.test(message));
-  await client.unary(MaintenanceService.alarm, { ...alarm, action: ACTIVATE });
-  await vi.waitFor(() => expect(last()?.fields["error"]).toContain("CORRUPT"), PATIENCE);
-  await client.unary(MaintenanceService.alarm, { ...alarm, action: DEACTIVATE });
-  await vi.waitFor(() => expect(last()?.message).toBe("made a backup"), PATIENCE);
-});
+test.each(["it", "the cluster"])(
+  "a member saves no backups while CORRUPT names %s",
+  async (named) => {
+    const { client, lines } = await startMember(
+      `--backup-dir=${tempDir()}`,
+      "--backup-interval=1s",
+    );
+    const { header } = await client.unary(MaintenanceService.status, {});
+    const alarm = {
+      memberID: named === "it" ? (header?.memberId ?? 1n) : 0n,
+      alarm: AlarmType.CORRUPT,
+    };
+    const { ACTIVATE, DEACTIVATE } = AlarmRequest_AlarmAction;
+    const last = () => lines.findLast(({ message }) => /(made|make) a backup/.test(message));
+    await client.unary(MaintenanceService.alarm, { ...alarm, action: ACTIVATE });
+    await vi.waitFor(() => expect(last()?.fields["error"]).toContain("CORRUPT"), PATIENCE);
+    await client.unary(MaintenanceService.alarm, { ...alarm, action: DEACTIVATE });
+    await vi.waitFor(() => expect(last()?.message).toBe("made a backup"), PATIENCE);
+  },
+);
