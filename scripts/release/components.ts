@@ -79,6 +79,17 @@ export function licencesText(components: readonly LicensedComponent[]): string {
     .join(SEPARATOR);
 }
 
+/** A package such as minimatch is published with its dependencies inside. Only its source map names them. */
+function prebundledFolders(dist: string): string[] {
+  return readdirSync(dist)
+    .filter((name) => name.endsWith(".map"))
+    .flatMap((name): string[] => JSON.parse(readFileSync(join(dist, name), "utf8")).sources)
+    .flatMap((path) => {
+      const [folder, name] = /^.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path) ?? [];
+      return folder === undefined || existsSync(join(dist, folder)) ? [] : `node_modules/${name}`;
+    });
+}
+
 /** Writes `bundled-licences.txt` and `bundled-packages.json` for the packages that have code in `dist`. */
 export function writeBundledNotices(metafiles: readonly Metafile[], dist: string): void {
   const folders = metafiles
@@ -87,7 +98,9 @@ export function writeBundledNotices(metafiles: readonly Metafile[], dist: string
     .filter(([, { bytesInOutput }]) => bytesInOutput > 0)
     .flatMap(([path]) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []);
   const packages = withoutDuplicates(
-    [...new Set(folders)].sort().map((folder) => npmPackage(join(root, folder))),
+    [...new Set([...folders, ...prebundledFolders(dist)])]
+      .sort()
+      .map((folder) => npmPackage(join(root, folder))),
   );
   const fieldTables = readFileSync(join(SUPPLIED, "kubernetes.txt"), "utf8");
   const licences = [licencesText(packages), fieldTables].join(SEPARATOR);

@@ -92,3 +92,8 @@ test("the licence file has the notices of bundled packages, beside their licence
     expect(text).toContain(readFileSync(join(root, "node_modules", name, "NOTICE"), "utf8").trim());
   }
 });
+
+test("the licence file names the packages that a bundled package has inside", () => {
+  const text = readFileSync(join(root, "dist/bundled-licences.txt"), "utf8");
+  expect(text).toMatch(/^brace-expansion \d/m);
+});
