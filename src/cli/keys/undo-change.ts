@@ -43,6 +43,7 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
   const { values, reporter } = call;
   const [id, ...more] = wantedRevisions(call);
   const selection = selectionOf(values, prefix);
+  const rules = rulesOf(call);
   const session = await openSession(call);
   const records = await Records.open(call, session.format);
   await withWrites(call, session, async (sources) => {
@@ -59,13 +60,11 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
     const start = binaryString(encodeText(prefix));
     const isSelected = (name: string): boolean => name.startsWith(start) && selection.has(name);
     const touches = new Map([...change.touches].filter(([name]) => isSelected(name)));
+    // Helm writes its record last.
+    const nearby = change.nearby.filter((it) => it.revision < change.last && isSelected(it.name));
     const present = await readKeys(cluster, touches.keys());
     const leases = new Set([...touches.values()].flatMap(({ before }) => before?.lease || []));
     const expiredLeases = await expiredAmong(cluster, [...leases]);
-    const rules = {
-      dropsExpiredLeases: values.bool("drop-expired-leases"),
-      includesLocks: values.bool("include-locks"),
-    };
     const doubts = selection.unused.map(
       ({ flag, text }) => `${unusedText(flag, text, "key of the change")}; correct it, or omit it`,
     );
@@ -75,7 +74,7 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
         `the change has no key under ${printable(prefix)}, or none that the selection includes`,
       );
     const parts = values.changed("change") ? await selectedParts(cluster, change, touches) : [];
-    const mixed = mixedDoubts({ call, session }, change, parts, prefix, isSelected);
+    const mixed = mixedDoubts({ call, session }, change, parts, nearby, prefix);
     const later = gaps.filter(({ revision }) => revision >= change.first).map(({ text }) => text);
     const left = change.touches.size - touches.size;
     const title = values.changed("change")
@@ -109,6 +108,13 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
   return ExitCode.success;
 }
 
+function rulesOf({ values }: Call) {
+  return {
+    dropsExpiredLeases: values.bool("drop-expired-leases"),
+    includesLocks: values.bool("include-locks"),
+  };
+}
+
 /** The selected keys of each action that the change may consist of. */
 async function selectedParts(
   cluster: Cluster,
@@ -126,14 +132,11 @@ async function selectedParts(
 /** Empty if the change is known to be one action, and all of it. */
 function mixedDoubts(
   query: { readonly call: Call; readonly session: Session },
-  change: Change,
+  { id, touches, isOfKubernetes }: Change,
   parts: readonly (readonly string[])[],
+  nearby: Change["nearby"],
   prefix: string,
-  isSelected: (name: string) => boolean,
 ): string[] {
-  const { id, last, touches, isOfKubernetes } = change;
-  // Helm writes its record last.
-  const nearby = change.nearby.filter(({ name, revision }) => revision < last && isSelected(name));
   const count = parts.length + new Set(nearby.map(({ name }) => name)).size;
   if (count < 2) return [];
   const lineOf = (names: readonly string[], what?: string, more: number[] = []): string => {
@@ -154,10 +157,11 @@ function mixedDoubts(
     ),
   ].slice(0, PARTS_MAX);
   const subject = nearby.length > 0 ? `${id} and the writes beside it` : id;
+  const rest = `  and ${count - PARTS_MAX} more${nearby.length > 0 ? "" : ", of which --match selects one"}`;
   const text = [
     `change ${subject} may be ${count} unrelated actions, since etcd does not record who has made them. Revert those that you mean:`,
     ...lines,
-    ...(count > PARTS_MAX ? [`  and ${count - PARTS_MAX} more, of which --match selects one`] : []),
+    ...(count > PARTS_MAX ? [rest] : []),
     lineOf(parts.flat(), "all of them", revisionsOf(nearby)),
   ];
   return [text.join("\n")];

@@ -174,3 +174,25 @@ test("encrypted writes in another namespace join no run of Helm, but are noted t
   const [run] = store.changes;
   expect([run?.touches.size, run?.nearby.map(({ revision }) => revision)]).toEqual([1, [3, 4]]);
 });
+
+test("a delete in another namespace does not make the edits there a part of the run", () => {
+  const [store, role] = [new Store(), marked("Role", "other/r")];
+  for (const pairs of [secret(`${RECORD}1`, 1), role, secret(`${RECORD}1`, 2)])
+    store.write(pairs, 10);
+  store.write(secret(`${RECORD}1`, 3));
+  store.write(without(role), 10);
+  store.write({ "/registry/secrets/other/s": Buffer.from("k8s:enc:aescbc:v1:k:1") }, 600);
+  store.write(without(secret(`${RECORD}1`, 0)), 2000);
+  expect(idsOf(store)).toEqual(["2-4", "5-8", "7"]);
+});
+
+test("an uninstall that waits for a hook stays whole after another release has pruned a record", () => {
+  const [store, pruned] = [new Store(), "sh.helm.release.v1.other.v1"];
+  const hook = { "helm.sh/hook": "pre-delete" };
+  for (const name of [pruned, `${RECORD}1`])
+    for (const version of [1, 2]) store.write(secret(name, version), 10);
+  store.write(without(secret(pruned, 0)));
+  for (const pairs of [secret(`${RECORD}1`, 3), ofHelm("Job", hook)]) store.write(pairs, 10);
+  store.write(without(secret(`${RECORD}1`, 0)), 5000);
+  expect(idsOf(store).at(-1)).toBe("6-9");
+});

@@ -16,8 +16,10 @@ export class HelmRun {
   #record: string | undefined;
   /** The key of the hook that Helm has created last. */
   #hook: string | undefined;
-  /** An uninstall deletes its records last. An undo deletes one first, and waits for nothing. */
-  #hasDeletedRecord = false;
+  /** Whose record it has deleted. An uninstall does that last; an undo first, and waits for nothing. */
+  #deletedRelease: string | undefined;
+  /** The namespaces in which only the mark of a deleted object has shown a write to be its own. */
+  readonly #visited = new Set<string>();
 
   get isPending(): boolean {
     return this.#pending !== undefined;
@@ -32,11 +34,11 @@ export class HelmRun {
     return this.isPending || this.#hasOlderRecord(change);
   }
 
-  /** Never true of a delete: an upgrade also deletes an object that has moved to another release. */
-  isOfOtherRelease(write: ObjectWrite): boolean {
+  /** A delete may have the mark of another release: an upgrade also deletes an object that has moved there. */
+  excludes(write: ObjectWrite): boolean {
     const own = this.#release;
-    if (write.author !== HELM || own === undefined) return false;
-    return (releaseOf(write) ?? own) !== own || preparesInstall(write);
+    if (write.author !== HELM) return this.#visited.has(write.namespace);
+    return own !== undefined && ((releaseOf(write) ?? own) !== own || preparesInstall(write));
   }
 
   isOwnDelete(write: ObjectWrite): boolean {
@@ -50,12 +52,14 @@ export class HelmRun {
 
   /** A write of its record may have completed the run. What follows shows whether it goes on. */
   follow(change: Change, write: ObjectWrite): void {
-    const { name, action } = write;
+    const { name, action, namespace } = write;
     if (change.author !== HELM) return;
+    if (this.isOwnDelete(write) && namespace !== "" && !change.places.has(namespace))
+      this.#visited.add(namespace);
     if (write.isHelmRelease) {
-      if (action === "deleted") this.#hasDeletedRecord = true;
+      if (action === "deleted") this.#deletedRelease = releaseOf(write);
       else this.#release ??= releaseOf(write);
-      this.#record = this.#hasDeletedRecord ? undefined : name;
+      this.#record = this.#deletedRelease === releaseOf(write) ? undefined : name;
       if (action === "created") this.#pending = name;
       else if (name === this.#pending) this.#pending = undefined;
     } else if (isHookStart(write)) {

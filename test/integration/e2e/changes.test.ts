@@ -67,6 +67,19 @@ test("the undo of deletes that only their time has joined names a command for ea
   expect(await values("/")).toBe("/app/b=v /app/c=v");
 });
 
+test("the undo of a Helm run names the encrypted writes beside it, and can exclude them", async () => {
+  const { clientUrl, etcd, values } = await connected();
+  const ctl = await contextOf(`--endpoints=${clientUrl}`);
+  const [record, other] = ["/registry/secrets/a/sh.helm.release.v1.r.v1", "/registry/secrets/b/s"];
+  await Promise.all(
+    [record, other, record].map((key, at) => etcd.put(key, `k8s:enc:a:v1:k:${at}`)),
+  );
+  const { code, stderr } = await ctl("undo --change 2-4 --yes");
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/all of them: .*--revisions 2-4 /)]);
+  expect((await ctl(`undo --change 2-4 --exclude ${other} --yes`)).code).toBe(0);
+  expect(await values("/")).toBe(`${other}=k8s:enc:a:v1:k:1`);
+});
+
 test("of many edits without an author, the newest is listed", async () => {
   const { clientUrl, etcd } = await connected();
   const ctl = await contextOf(`--endpoints=${clientUrl}`);
