@@ -167,7 +167,7 @@ test("encrypted writes in another namespace join no run of Helm, but are noted t
     [`/registry/secrets/other/${name}`]: Buffer.from("k8s:enc:aescbc:v1:k:1"),
   });
   store.write(secret(`${RECORD}1`, 1));
-  for (const name of ["a", "b"]) store.write(elsewhere(name), 300);
+  for (const name of ["a", "b"]) store.write(elsewhere(name), 1200);
   store.write(elsewhere("while-it-waits"));
   store.write(secret(`${RECORD}1`, 2));
   store.write(elsewhere("afterwards"), 10);
@@ -193,6 +193,40 @@ test("an uninstall that waits for a hook stays whole after another release has p
     for (const version of [1, 2]) store.write(secret(name, version), 10);
   store.write(without(secret(pruned, 0)));
   for (const pairs of [secret(`${RECORD}1`, 3), ofHelm("Job", hook)]) store.write(pairs, 10);
+  store.write(without(secret(`${RECORD}1`, 0)), 5000);
+  expect(idsOf(store).at(-1)).toBe("6-9");
+});
+
+test("with a member's times, an action goes on in another namespace in the next second", () => {
+  const store = new Store();
+  store.timeMs = 0;
+  const applied = (namespace: string) => {
+    const metadata = { uid: namespace, managedFields: [{ manager: "kubectl-create" }] };
+    const value = Buffer.from(JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata }));
+    return { [`/registry/configmaps/${namespace}/c`]: value };
+  };
+  store.write(applied("a"));
+  store.write(applied("b"), 1000);
+  store.write(applied("c"), 2000);
+  expect(idsOf(store)).toEqual(["2-3", "4"]);
+});
+
+test("an edit without an author belongs to the running release that has marked the object", () => {
+  const [store, role] = [new Store(), marked("Role", "other/r")];
+  const [[key, value] = ["", ""]] = Object.entries(role);
+  store.write({ [key]: Buffer.from(JSON.stringify({ ...JSON.parse(`${value}`), rules: [] })) });
+  store.write(secret(`${RECORD}1`, 1));
+  for (const pairs of [role, secret(`${RECORD}1`, 2)]) store.write(pairs, 10);
+  expect(idsOf(store)).toEqual(["2", "3-5"]);
+});
+
+test("an uninstall that waits for a hook stays whole after the delete of one of its records", () => {
+  const store = new Store();
+  for (const record of [1, 2])
+    for (const version of [1, 2]) store.write(secret(`${RECORD}${record}`, version), 10);
+  store.write(without(secret(`${RECORD}2`, 0)));
+  for (const pairs of [secret(`${RECORD}1`, 3), ofHelm("Job", { "helm.sh/hook": "pre-delete" })])
+    store.write(pairs, 10);
   store.write(without(secret(`${RECORD}1`, 0)), 5000);
   expect(idsOf(store).at(-1)).toBe("6-9");
 });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Change } from "./change.ts";
-import { HELM, HELM_RELEASE, type ObjectWrite } from "./object-write.ts";
+import { HELM, HELM_RELEASE, type ObjectWrite, UNKNOWN } from "./object-write.ts";
 
 /** Helm can wait this long for its objects, before it completes its record of the release. */
 const WAIT_MS_MAX = 30 * 60_000;
@@ -12,13 +12,13 @@ export class HelmRun {
   #release: string | undefined;
   /** The key of the record that Helm has yet to complete. */
   #pending: string | undefined;
-  /** The key of the record that Helm has written last, unless it has deleted one. */
+  /** The key of the record that Helm has written last, unless it has deleted that. */
   #record: string | undefined;
   /** The key of the hook that Helm has created last. */
   #hook: string | undefined;
   /** Whose record it has deleted. An uninstall does that last; an undo first, and waits for nothing. */
   #deletedRelease: string | undefined;
-  /** The namespaces in which only the mark of a deleted object has shown a write to be its own. */
+  /** The namespaces in which only the mark of an object has shown a write to be its own. */
   readonly #visited = new Set<string>();
 
   get isPending(): boolean {
@@ -37,13 +37,15 @@ export class HelmRun {
   /** A delete may have the mark of another release: an upgrade also deletes an object that has moved there. */
   excludes(write: ObjectWrite): boolean {
     const own = this.#release;
-    if (write.author !== HELM) return this.#visited.has(write.namespace);
+    if (write.author !== HELM) return this.#visited.has(write.namespace) && !isHook(write);
     return own !== undefined && ((releaseOf(write) ?? own) !== own || preparesInstall(write));
   }
 
-  isOwnDelete(write: ObjectWrite): boolean {
+  /** Whether a write without an author, such as a delete, is of an object of its release. */
+  claims(write: ObjectWrite): boolean {
     const own = this.#release;
-    return write.action === "deleted" && own !== undefined && releaseOf(write) === own;
+    const isAnonymous = write.action === "deleted" || write.author === UNKNOWN;
+    return isAnonymous && own !== undefined && releaseOf(write) === own;
   }
 
   mayResumeAfter(pauseMs: number): boolean {
@@ -54,12 +56,12 @@ export class HelmRun {
   follow(change: Change, write: ObjectWrite): void {
     const { name, action, namespace } = write;
     if (change.author !== HELM) return;
-    if (this.isOwnDelete(write) && namespace !== "" && !change.places.has(namespace))
+    if (this.claims(write) && namespace !== "" && !change.places.has(namespace))
       this.#visited.add(namespace);
     if (write.isHelmRelease) {
       if (action === "deleted") this.#deletedRelease = releaseOf(write);
       else this.#release ??= releaseOf(write);
-      this.#record = this.#deletedRelease === releaseOf(write) ? undefined : name;
+      this.#record = action === "deleted" ? undefined : name;
       if (action === "created") this.#pending = name;
       else if (name === this.#pending) this.#pending = undefined;
     } else if (isHookStart(write)) {
@@ -72,7 +74,8 @@ export class HelmRun {
   }
 
   #hasOlderRecord({ touches }: Change): boolean {
-    return touches.get(this.#record ?? "")?.existed === true;
+    const mayBeUndo = this.#deletedRelease === this.#release;
+    return !mayBeUndo && touches.get(this.#record ?? "")?.existed === true;
   }
 }
 
@@ -92,7 +95,10 @@ function preparesInstall(write: ObjectWrite): boolean {
   return write.action === "created" && isClusterWide && isUnmarked;
 }
 
-function isHookStart({ author, action, object }: ObjectWrite): boolean {
-  const isHook = "helm.sh/hook" in (object?.metadata.annotations ?? {});
-  return author === HELM && action === "created" && isHook;
+function isHook({ object }: ObjectWrite): boolean {
+  return "helm.sh/hook" in (object?.metadata.annotations ?? {});
+}
+
+function isHookStart(write: ObjectWrite): boolean {
+  return write.author === HELM && write.action === "created" && isHook(write);
 }
