@@ -170,9 +170,10 @@ test("encrypted writes in another namespace join no run of Helm, but are noted t
   for (const name of ["a", "b"]) store.write(elsewhere(name), 1200);
   store.write(elsewhere("while-it-waits"));
   store.write(secret(`${RECORD}1`, 2));
-  store.write(elsewhere("afterwards"), 10);
+  store.write(elsewhere("hook"), 10);
+  store.write(secret(`${RECORD}1`, 3), 10);
   const [run] = store.changes;
-  expect([run?.touches.size, run?.nearby.map(({ revision }) => revision)]).toEqual([1, [3, 4]]);
+  expect([run?.touches.size, run?.nearby.map(({ revision }) => revision)]).toEqual([1, [3, 4, 7]]);
 });
 
 test("a delete in another namespace does not make the edits there a part of the run", () => {
@@ -229,4 +230,25 @@ test("an uninstall that waits for a hook stays whole after the delete of one of 
     store.write(pairs, 10);
   store.write(without(secret(`${RECORD}1`, 0)), 5000);
   expect(idsOf(store).at(-1)).toBe("6-9");
+});
+
+test("an upgrade that waits for its objects stays whole after an encrypted hook", () => {
+  const store = new Store();
+  const writes = [1, 2].map((version) => secret(`${RECORD}1`, version));
+  for (const pairs of [...writes, secret("hook", 1), marked("ConfigMap", "shop/r")])
+    store.write(pairs, 10);
+  store.write(secret(`${RECORD}1`, 3), 20_000);
+  expect(idsOf(store)).toEqual(["2-6"]);
+});
+
+test("an edit of an object without the release's mark is no part of its run", () => {
+  const store = new Store();
+  const node = (spec: object) => {
+    const object = { apiVersion: "v1", kind: "Node", metadata: { uid: "n" }, spec };
+    return { "/registry/minions/n": Buffer.from(JSON.stringify(object)) };
+  };
+  store.write(node({ unschedulable: true }));
+  store.write(secret(`${RECORD}1`, 1));
+  for (const pairs of [node({}), secret(`${RECORD}1`, 2)]) store.write(pairs, 10);
+  expect(idsOf(store)).toEqual(["2", "3-5", "4"]);
 });

@@ -37,6 +37,9 @@ export class HelmRun {
   /** A delete may have the mark of another release: an upgrade also deletes an object that has moved there. */
   excludes(write: ObjectWrite): boolean {
     const own = this.#release;
+    // Helm marks each object that it edits.
+    const isPlainEdit = write.author === UNKNOWN && write.action === "changed" && write.object;
+    if (own !== undefined && isPlainEdit && releaseOf(write) !== own) return true;
     if (write.author !== HELM) return this.#visited.has(write.namespace) && !isHook(write);
     return own !== undefined && ((releaseOf(write) ?? own) !== own || preparesInstall(write));
   }
@@ -67,6 +70,9 @@ export class HelmRun {
     } else if (isHookStart(write)) {
       this.#pending ??= this.#record;
       this.#hook = name;
+    } else if (write.author === HELM && change.touches.get(this.#record ?? "")?.existed === false) {
+      // So its last write of the new record was for an encrypted hook.
+      this.#pending ??= this.#record;
     } else if (action === "deleted" && this.#hasOlderRecord(change)) {
       // An uninstall creates no record, and can wait until its objects are gone.
       this.#pending ??= this.#record;
