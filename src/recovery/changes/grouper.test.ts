@@ -252,3 +252,11 @@ test("an edit of an object without the release's mark is no part of its run", ()
   for (const pairs of [node({}), secret(`${RECORD}1`, 2)]) store.write(pairs, 10);
   expect(idsOf(store)).toEqual(["2", "3-5", "4"]);
 });
+
+test("a write after the last record does not make a run wait for an uninstall", () => {
+  const store = new Store();
+  const writes = [1, 2].map((version) => secret(`${RECORD}1`, version));
+  for (const pairs of [...writes, marked("ConfigMap", "shop/r")]) store.write(pairs, 10);
+  store.write(secret(`${RECORD}1`, 3));
+  expect(idsOf(store)).toEqual(["2-4", "5"]);
+});

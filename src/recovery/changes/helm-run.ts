@@ -16,6 +16,8 @@ export class HelmRun {
   #record: string | undefined;
   /** The key of the hook that Helm has created last. */
   #hook: string | undefined;
+  /** Whether an encrypted object, which may be a hook, has been written since the record. */
+  #mayHaveHiddenHook = false;
   /** Whose record it has deleted. An uninstall does that last; an undo first, and waits for nothing. */
   #deletedRelease: string | undefined;
   /** The namespaces in which only the mark of an object has shown a write to be its own. */
@@ -61,6 +63,7 @@ export class HelmRun {
     if (change.author !== HELM) return;
     if (this.claims(write) && namespace !== "" && !change.places.has(namespace))
       this.#visited.add(namespace);
+    this.#mayHaveHiddenHook = !write.isHelmRelease && (this.#mayHaveHiddenHook || !write.object);
     if (write.isHelmRelease) {
       if (action === "deleted") this.#deletedRelease = releaseOf(write);
       else this.#release ??= releaseOf(write);
@@ -70,13 +73,19 @@ export class HelmRun {
     } else if (isHookStart(write)) {
       this.#pending ??= this.#record;
       this.#hook = name;
-    } else if (write.author === HELM && change.touches.get(this.#record ?? "")?.existed === false) {
+    } else if (this.#followsHiddenHook(change, write)) {
       // So its last write of the new record was for an encrypted hook.
       this.#pending ??= this.#record;
     } else if (action === "deleted" && this.#hasOlderRecord(change)) {
       // An uninstall creates no record, and can wait until its objects are gone.
       this.#pending ??= this.#record;
     }
+  }
+
+  /** A run that has ended can be followed by the first write of the next, or after Ctrl-C by its own last. */
+  #followsHiddenHook({ touches }: Change, write: ObjectWrite): boolean {
+    const isOwn = write.author === HELM && releaseOf(write) === this.#release;
+    return isOwn && this.#mayHaveHiddenHook && touches.get(this.#record ?? "")?.existed === false;
   }
 
   #hasOlderRecord({ touches }: Change): boolean {
