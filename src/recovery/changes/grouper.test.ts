@@ -232,10 +232,10 @@ test("an uninstall that waits for a hook stays whole after the delete of one of 
   expect(idsOf(store).at(-1)).toBe("6-9");
 });
 
-test("an upgrade that waits for its objects stays whole after an encrypted hook", () => {
+test.each(["shop", "other"])("an upgrade goes on in %s after an encrypted hook", (namespace) => {
   const store = new Store();
   const writes = [1, 2].map((version) => secret(`${RECORD}1`, version));
-  for (const pairs of [...writes, secret("hook", 1), marked("ConfigMap", "shop/r")])
+  for (const pairs of [...writes, secret("hook", 1), marked("ConfigMap", `${namespace}/r`)])
     store.write(pairs, 10);
   store.write(secret(`${RECORD}1`, 3), 20_000);
   expect(idsOf(store)).toEqual(["2-6"]);

@@ -53,6 +53,13 @@ export class HelmRun {
     return isAnonymous && own !== undefined && releaseOf(write) === own;
   }
 
+  /** Whether Helm has written an object of its release, which shows that the run has not ended. */
+  hasMarked(write: ObjectWrite): boolean {
+    const own = this.#release;
+    const isObject = write.author === HELM && !write.isHelmRelease;
+    return isObject && own !== undefined && releaseOf(write) === own;
+  }
+
   mayResumeAfter(pauseMs: number): boolean {
     return this.isPending && pauseMs <= WAIT_MS_MAX;
   }
@@ -84,8 +91,8 @@ export class HelmRun {
 
   /** A run that has ended can be followed by the first write of the next, or after Ctrl-C by its own last. */
   #followsHiddenHook({ touches }: Change, write: ObjectWrite): boolean {
-    const isOwn = write.author === HELM && releaseOf(write) === this.#release;
-    return isOwn && this.#mayHaveHiddenHook && touches.get(this.#record ?? "")?.existed === false;
+    const hasNewRecord = touches.get(this.#record ?? "")?.existed === false;
+    return hasNewRecord && this.#mayHaveHiddenHook && this.hasMarked(write);
   }
 
   #hasOlderRecord({ touches }: Change): boolean {
