@@ -260,3 +260,26 @@ test("a write after the last record does not make a run wait for an uninstall", 
   store.write(secret(`${RECORD}1`, 3));
   expect(idsOf(store)).toEqual(["2-4", "5"]);
 });
+
+test("a rollback that follows at once keeps its writes in another namespace", () => {
+  const [store, object] = [new Store(), marked("ConfigMap", "other/r")];
+  for (const record of [1, 2])
+    for (const pairs of [
+      secret(`${RECORD}${record}`, 1),
+      record === 1 ? object : without(object),
+      secret(`${RECORD}${record}`, 2),
+    ])
+      store.write(pairs, 10);
+  store.write(secret(`${RECORD}3`, 1), 10);
+  store.write(object, 10);
+  expect(idsOf(store)).toEqual(["2-4", "5-7", "8-9"]);
+});
+
+test("a delete in another namespace stays with its run after an encrypted hook", () => {
+  const [store, object] = [new Store(), marked("ConfigMap", "other/r")];
+  store.write(object);
+  store.write(secret(`${RECORD}2`, 1));
+  for (const pairs of [secret(`${RECORD}2`, 2), secret("hook", 1), without(object)])
+    store.write(pairs, 10);
+  expect(idsOf(store)).toEqual(["2", "3-6"]);
+});

@@ -33,7 +33,7 @@ export class HelmRun {
 
   /** Whether it has yet to complete its record. An uninstall begins with a write of an older one. */
   isUnfinished(change: Change): boolean {
-    return this.isPending || this.#hasOlderRecord(change);
+    return this.isPending || this.#hasOlderRecord(change) || this.#mayBeInHiddenHook(change);
   }
 
   /** A delete may have the mark of another release: an upgrade also deletes an object that has moved there. */
@@ -58,6 +58,12 @@ export class HelmRun {
     const own = this.#release;
     const isObject = write.author === HELM && !write.isHelmRelease;
     return isObject && own !== undefined && releaseOf(write) === own;
+  }
+
+  /** Each run begins with a new record, and a release has one run at a time. */
+  isSupersededBy(write: ObjectWrite): boolean {
+    const isStart = write.isHelmRelease && write.action === "created" && write.author === HELM;
+    return isStart && releaseOf(write) === this.#release;
   }
 
   mayResumeAfter(pauseMs: number): boolean {
@@ -90,9 +96,12 @@ export class HelmRun {
   }
 
   /** A run that has ended can be followed by the first write of the next, or after Ctrl-C by its own last. */
-  #followsHiddenHook({ touches }: Change, write: ObjectWrite): boolean {
-    const hasNewRecord = touches.get(this.#record ?? "")?.existed === false;
-    return hasNewRecord && this.#mayHaveHiddenHook && this.hasMarked(write);
+  #followsHiddenHook(change: Change, write: ObjectWrite): boolean {
+    return this.#mayBeInHiddenHook(change) && (this.hasMarked(write) || this.claims(write));
+  }
+
+  #mayBeInHiddenHook({ touches }: Change): boolean {
+    return this.#mayHaveHiddenHook && touches.get(this.#record ?? "")?.existed === false;
   }
 
   #hasOlderRecord({ touches }: Change): boolean {
