@@ -262,17 +262,21 @@ test("a write after the last record does not make a run wait for an uninstall", 
 });
 
 test("a rollback that follows at once keeps its writes in another namespace", () => {
-  const [store, object] = [new Store(), marked("ConfigMap", "other/r")];
-  for (const record of [1, 2])
-    for (const pairs of [
-      secret(`${RECORD}${record}`, 1),
-      record === 1 ? object : without(object),
-      secret(`${RECORD}${record}`, 2),
-    ])
-      store.write(pairs, 10);
-  store.write(secret(`${RECORD}3`, 1), 10);
-  store.write(object, 10);
-  expect(idsOf(store)).toEqual(["2-4", "5-7", "8-9"]);
+  const store = new Store();
+  for (const [at, kind] of ["ConfigMap", "Role"].entries()) {
+    const record = (version: number) => secret(`${RECORD}${at + 1}`, version);
+    for (const pairs of [record(1), marked(kind, "other/r"), record(2)]) store.write(pairs, 10);
+  }
+  expect(idsOf(store)).toEqual(["2-4", "5-7"]);
+});
+
+test("the cleanup of a failed upgrade does not make it wait for an uninstall", () => {
+  const [store, added] = [new Store(), [secret("s", 1), marked("ConfigMap", "shop/r")]];
+  const record = (version: number) => secret(`${RECORD}2`, version);
+  for (const pairs of [record(1), ...added, record(2), ...added.map(without)])
+    store.write(pairs, 10);
+  store.write(record(3), 5000);
+  expect(idsOf(store)).toEqual(["2-7", "8"]);
 });
 
 test("a delete in another namespace stays with its run after an encrypted hook", () => {

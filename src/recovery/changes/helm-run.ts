@@ -97,7 +97,7 @@ export class HelmRun {
 
   /** A run that has ended can be followed by the first write of the next, or after Ctrl-C by its own last. */
   #followsHiddenHook(change: Change, write: ObjectWrite): boolean {
-    return this.#mayBeInHiddenHook(change) && (this.hasMarked(write) || this.claims(write));
+    return this.#mayBeInHiddenHook(change) && this.hasMarked(write);
   }
 
   #mayBeInHiddenHook({ touches }: Change): boolean {
