@@ -1,10 +1,10 @@
 # npm run release builds this image. With Docker: npm run tarball && docker build -f deploy/Dockerfile -t etcdx release
-# For kubeadm, also tag it REGISTRY/etcd:3.7.5-etcdx.0.10.0: kubeadm reads etcd's version from the tag.
+# For kubeadm, also tag it REGISTRY/etcd:3.7.5-etcdx.0.11.0: kubeadm reads etcd's version from the tag.
 # Add --target nonroot for an image that runs as user 2379.
 
 ARG BASE=debian:bookworm-slim
 # Selects the tarball, since the directory may also have those of other releases.
-ARG VERSION=0.10.0
+ARG VERSION=0.11.0
 
 FROM ${BASE} AS unpacked
 ARG TARGETARCH

@@ -9,7 +9,7 @@ export const CLUSTER_VERSION = "3.7.0";
 /** The lowest cluster version a member can work with. */
 export const MIN_CLUSTER_VERSION = "3.0.0";
 /** etcdx's own version. */
-export const ETCDX_VERSION = "0.10.0";
+export const ETCDX_VERSION = "0.11.0";
 
 /** Defined by `scripts/build.ts`. */
 declare const BUILD_COMMIT: string | undefined;
