@@ -7,9 +7,9 @@ export const threads: Readonly<Record<string, string>> = {
   /** Writes and syncs the WAL. */
   "write-loop": "src/platform/write-loop.ts",
   /** Exports the store. */
-  "export-thread": "src/store-conversion/export-thread.ts",
+  "export-thread": "src/member/conversion/export-thread.ts",
   /** Creates a store from a database received from a leader. */
-  "import-thread": "src/store-conversion/import-thread.ts",
+  "import-thread": "src/member/conversion/import-thread.ts",
   /** Builds directories for the offline program. */
   "build-thread": "src/offline/build/build-thread.ts",
   /** Replays an archive for a command that reads it. */

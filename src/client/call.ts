@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { encodeMessage, encodePrefix } from "../api/http2/encode.ts";
+import { FRAME_BYTES_MAX } from "../api/http2/frames.ts";
+import type { HeaderEntry } from "../api/http2/hpack/header-entry.ts";
+import { MessageAssembly, type MessageSink } from "../api/http2/message-assembly.ts";
 import { GrpcCode } from "../api/rpc-errors.ts";
 import { Fifo } from "../base/fifo.ts";
-import { encodeMessage, encodePrefix } from "../http2/encode.ts";
-import { FRAME_BYTES_MAX } from "../http2/frames.ts";
-import type { HeaderEntry } from "../http2/hpack/header-entry.ts";
-import { MessageAssembly, type MessageSink } from "../http2/message-assembly.ts";
 import { RpcError } from "./errors.ts";
 import type { CallEnd, LinkCall, ResponseSink } from "./transport.ts";
 

@@ -13,8 +13,8 @@ import {
   encodeMessage,
   encodeSettings,
   encodeUint32,
-} from "../http2/encode.ts";
-import { FrameSplitter } from "../http2/frame-splitter.ts";
+} from "../api/http2/encode.ts";
+import { FrameSplitter } from "../api/http2/frame-splitter.ts";
 import {
   clientPreface,
   FLAG_END_HEADERS,
@@ -26,7 +26,7 @@ import {
   FRAME_HEADERS,
   FRAME_RST_STREAM,
   SETTING_MAX_CONCURRENT_STREAMS,
-} from "../http2/frames.ts";
+} from "../api/http2/frames.ts";
 import { type Attempt, Connection } from "./connection.ts";
 import { parseEndpoint } from "./endpoint.ts";
 import { RpcError } from "./errors.ts";

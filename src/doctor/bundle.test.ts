@@ -4,8 +4,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
-import { healthyFacts, response } from "../core/diagnosis/testing/sample-facts.ts";
 import { bundleText, readBundle } from "./bundle.ts";
+import { healthyFacts, response } from "./diagnosis/testing/sample-facts.ts";
 
 test("a timeout in a bundle of 0.5.0 is still a timeout", async () => {
   const endpoints = ["", "refused", "timed out"].map((problem) => response("1", { problem }));

@@ -4,7 +4,7 @@ import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { ShapeError } from "../base/json-shape.ts";
 import { fileText } from "../base/text-encoding.ts";
-import { type Facts, factsShape } from "../core/diagnosis/index.ts";
+import { type Facts, factsShape } from "./diagnosis/index.ts";
 
 /** A bundle of five members has about 20 kB. */
 const BUNDLE_BYTES_MAX = 4 * 1024 * 1024;

@@ -9,8 +9,8 @@ import { isIP } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
 import { escapeForTerminal } from "../base/terminal-text.ts";
 import { pagesOf, type TlsOptions } from "../client/index.ts";
-import type { CertificateFacts } from "../core/diagnosis/index.ts";
 import { socketLookup } from "../platform/name-resolver.ts";
+import type { CertificateFacts } from "./diagnosis/index.ts";
 
 const HANDSHAKE_MS = 2000;
 /** More than that is a bundle of public CAs, which nearly always has an expired one. */

@@ -8,6 +8,8 @@ import { ClusterService } from "../api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../api/rpc-errors.ts";
 import { withoutCredentials } from "../base/bucket-url.ts";
 import { type Client, type ClientOptions, RpcError } from "../client/index.ts";
+import { ownCertificates, presentedCertificate } from "./certificates.ts";
+import type { CertificateFacts, Facts, MemberFacts } from "./diagnosis/index.ts";
 import {
   type ClusterLoad,
   ClusterState,
@@ -17,9 +19,7 @@ import {
   Poll,
   readAuthFacts,
   readClusterLoad,
-} from "../cluster-facts/index.ts";
-import type { CertificateFacts, Facts, MemberFacts } from "../core/diagnosis/index.ts";
-import { ownCertificates, presentedCertificate } from "./certificates.ts";
+} from "./facts/index.ts";
 
 /** The time between the two polls. */
 const SAMPLE_MS = 3000;

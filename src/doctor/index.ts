@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** `etcdx doctor`: collects facts, and reports the diagnosis (ADR 61). */
-export { diagnose, type Facts, type Status } from "../core/diagnosis/index.ts";
 export { bundleText, readBundle } from "./bundle.ts";
 export { collectFacts } from "./collect.ts";
+/** `etcdx doctor`: collects facts, and reports the diagnosis (ADR 61). */
+export { diagnose, type Facts, type Status } from "./diagnosis/index.ts";
 export { isBackupLocation, withProtection } from "./protection.ts";
 export { reportData, reportText } from "./report.ts";
 export { reportHtml } from "./report-html.ts";

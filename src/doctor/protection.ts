@@ -7,12 +7,12 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { isBucketUrl, withoutCredentials } from "../base/bucket-url.ts";
 import { clusterOf, latestMeansOthers } from "../core/archive/index.ts";
-import type { Facts, ProtectionFacts } from "../core/diagnosis/index.ts";
 import { recorderPaths } from "../member/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { isTruncated } from "../recovery/read/backups.ts";
 import { type Catalog, readCatalog } from "../recovery/read/catalog.ts";
 import { coverageOf } from "../recovery/read/recorded.ts";
+import type { Facts, ProtectionFacts } from "./diagnosis/index.ts";
 
 /** How long the archive gets to reach the cluster's revision: twice the default `--archive-interval`. */
 const WAIT_MS = 20_000;

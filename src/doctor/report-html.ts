@@ -3,12 +3,7 @@
 // The diagnosis as one page without scripts, which loads nothing else.
 
 import { bytesText, countText, millisecondsText } from "../base/quantity-text.ts";
-import {
-  type Diagnosis,
-  type Facts,
-  type MemberFacts,
-  programOf,
-} from "../core/diagnosis/index.ts";
+import { type Diagnosis, type Facts, type MemberFacts, programOf } from "./diagnosis/index.ts";
 import { gapLines, headline, sectionsOf } from "./report.ts";
 
 const STYLE = `

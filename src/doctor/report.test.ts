@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { diagnose, type Facts, type MetricFacts } from "../core/diagnosis/index.ts";
-import { healthyFacts, NOW_MS } from "../core/diagnosis/testing/sample-facts.ts";
+import { diagnose, type Facts, type MetricFacts } from "./diagnosis/index.ts";
+import { healthyFacts, NOW_MS } from "./diagnosis/testing/sample-facts.ts";
 import { gapLines, reportData, reportText } from "./report.ts";
 import { reportHtml } from "./report-html.ts";
 

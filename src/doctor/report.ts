@@ -8,7 +8,7 @@ import {
   type Diagnosis,
   type DoctorFinding,
   titleOf,
-} from "../core/diagnosis/index.ts";
+} from "./diagnosis/index.ts";
 
 /** Findings that need the same steps, as one. */
 export interface Section extends Omit<DoctorFinding, "evidence"> {

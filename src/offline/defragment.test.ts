@@ -14,9 +14,9 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type Fault, FaultyDisk } from "../../test/support/harness/faulty-disk.ts";
 import { openLmdbBackend } from "../core/backend/index.ts";
+import { describeFailure } from "../member/conversion/describe-failure.ts";
+import { StoppedError } from "../member/conversion/work-thread.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
-import { describeFailure } from "../store-conversion/describe-failure.ts";
-import { StoppedError } from "../store-conversion/work-thread.ts";
 import { buildDefragmented } from "./build/defragment-build.ts";
 import { type DefragmentHooks, defragmentMember } from "./defragment.ts";
 

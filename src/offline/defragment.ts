@@ -8,9 +8,9 @@ import { join } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
 import { OperatingError } from "../base/operating-error.ts";
 import { CorruptionError, lmdbFormat } from "../core/backend/index.ts";
+import { rebuildDerivedTables } from "../member/conversion/index.ts";
+import { StoppedError } from "../member/conversion/work-thread.ts";
 import { systemClock } from "../platform/system-clock.ts";
-import { rebuildDerivedTables } from "../store-conversion/index.ts";
-import { StoppedError } from "../store-conversion/work-thread.ts";
 import { type BuildHooks, buildInWorker } from "./build/build-in-worker.ts";
 import { REMEDY_RESTORE } from "./finding.ts";
 import {

@@ -7,10 +7,10 @@ import { type Fault, FaultyDisk } from "../../test/support/harness/faulty-disk.t
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { sampleOf } from "../../test/support/harness/thorough.ts";
 import { OperatingError } from "../base/operating-error.ts";
+import { describeFailure } from "../member/conversion/describe-failure.ts";
 import { dataPaths, OUTVOTED_TEXT } from "../member/index.ts";
 import { FileLock } from "../platform/file-lock.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
-import { describeFailure } from "../store-conversion/describe-failure.ts";
 import { buildExported } from "./build/export-build.ts";
 import { exportMember } from "./export.ts";
 import { restoredMembers, restoreSnapshot } from "./restore.ts";

@@ -3,7 +3,7 @@
 import { join, resolve } from "node:path";
 import type { Disk, DiskFile, OpenMode } from "../base/contracts/disk.ts";
 import { ForwardingDisk, ForwardingFile } from "../base/forwarding-disk.ts";
-import type { ReportProgress } from "../store-conversion/progress.ts";
+import type { ReportProgress } from "../member/conversion/progress.ts";
 
 /** The files to be read, and how many times. For a directory, the files in it. */
 export interface Passes {

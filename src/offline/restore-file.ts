@@ -4,8 +4,8 @@ import { mkdtempSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
 import { OperatingError } from "../base/operating-error.ts";
-import { describeFailure, type Spelling } from "../store-conversion/describe-failure.ts";
-import { StoppedError } from "../store-conversion/work-thread.ts";
+import { describeFailure, type Spelling } from "../member/conversion/describe-failure.ts";
+import { StoppedError } from "../member/conversion/work-thread.ts";
 import { type BuildHooks, buildInWorker } from "./build/build-in-worker.ts";
 import type { SnapshotJob } from "./build/snapshot-build.ts";
 

@@ -2,23 +2,23 @@
 
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { isBucketUrl } from "../base/bucket-url.ts";
-import type { Disk } from "../base/contracts/disk.ts";
-import { goQuote } from "../base/go-quote.ts";
-import { OperatingError } from "../base/operating-error.ts";
 import {
   checkInitialCluster,
   type HostAddress,
   parseInitialCluster,
   parseMemberUrls,
-} from "../cluster-urls/index.ts";
+} from "../base/cluster-urls/index.ts";
+import type { Disk } from "../base/contracts/disk.ts";
+import { goQuote } from "../base/go-quote.ts";
+import { OperatingError } from "../base/operating-error.ts";
+import { checkHash, MISSING_HASH } from "../member/conversion/check-hash.ts";
+import { describeFailure, type Spelling } from "../member/conversion/describe-failure.ts";
+import { StoppedError } from "../member/conversion/work-thread.ts";
 import { dataPaths, type InitialMember } from "../member/index.ts";
 import { createHostLookup } from "../platform/host-lookup.ts";
 import { isEncryptedFile } from "../recovery/files/index.ts";
 import type { ArchiveSource } from "../recovery/read/choose-timeline.ts";
 import { needsCopy } from "../recovery/read/decryption.ts";
-import { checkHash, MISSING_HASH } from "../store-conversion/check-hash.ts";
-import { describeFailure, type Spelling } from "../store-conversion/describe-failure.ts";
-import { StoppedError } from "../store-conversion/work-thread.ts";
 import { type BuildHooks, buildInWorker } from "./build/build-in-worker.ts";
 import type { BuildJob } from "./build/build-thread.ts";
 import type { DirectoryFormat, RestoreNote } from "./build/restore-build.ts";

@@ -6,7 +6,7 @@
 import type { Disk } from "../base/contracts/disk.ts";
 import { OperatingError } from "../base/operating-error.ts";
 import { CorruptionError, readStore } from "../core/backend/index.ts";
-import { type ReportProgress, throttleProgress } from "../store-conversion/progress.ts";
+import { type ReportProgress, throttleProgress } from "../member/conversion/progress.ts";
 import { MeteredDisk } from "./metered-disk.ts";
 
 const REMEDY =

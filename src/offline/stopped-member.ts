@@ -9,11 +9,11 @@ import {
   CorruptionError,
   openLmdbBackend,
 } from "../core/backend/index.ts";
+import { describeFailure, type Spelling } from "../member/conversion/describe-failure.ts";
+import type { ReportProgress } from "../member/conversion/progress.ts";
 import { type DataPaths, dataPaths } from "../member/index.ts";
 import { lockMemberDirectory } from "../platform/data-directory-lock.ts";
 import type { FileLock } from "../platform/file-lock.ts";
-import { describeFailure, type Spelling } from "../store-conversion/describe-failure.ts";
-import type { ReportProgress } from "../store-conversion/progress.ts";
 import { remedyFor } from "./finding.ts";
 import { requireOneState } from "./one-state.ts";
 import { requireSoundStore } from "./sound-store.ts";

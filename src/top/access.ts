@@ -2,7 +2,7 @@
 
 import type { KeyValue } from "../api/gen/mvccpb.ts";
 import type { Client, ClientOptions } from "../client/index.ts";
-import type { MemberAccess } from "../cluster-facts/index.ts";
+import type { MemberAccess } from "../doctor/facts/index.ts";
 
 /** The screens' access to the cluster, and their notification about new data. */
 export interface Access {

@@ -11,7 +11,7 @@ import { BROKEN_JSON, editValue } from "../cli/keys/value-editor.ts";
 import { isConfirmed } from "../cli/terminal/confirmation.ts";
 import { processTerminal } from "../cli/terminal/terminal.ts";
 import type { Client } from "../client/index.ts";
-import type { ClusterState, MemberState } from "../cluster-facts/index.ts";
+import type { ClusterState, MemberState } from "../doctor/facts/index.ts";
 import { type Access, callOptions } from "./access.ts";
 import type { Key } from "./terminal/keys.ts";
 import { escapeForTerminal, isReadable } from "./text.ts";

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ClusterState } from "../cluster-facts/index.ts";
+import type { ClusterState } from "../doctor/facts/index.ts";
 import { statusLine, type Word } from "./cluster/status-line.ts";
 import {
   type Colour,

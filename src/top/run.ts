@@ -3,7 +3,7 @@
 import { X509Certificate } from "node:crypto";
 import { inContext } from "../cli/contexts/suggested-commands.ts";
 import { type ClientOptions, grpcTransport } from "../client/index.ts";
-import { ClusterState, Poll } from "../cluster-facts/index.ts";
+import { ClusterState, Poll } from "../doctor/facts/index.ts";
 import type { Power } from "./changes.ts";
 import { clusterJson } from "./cluster/cluster-json.ts";
 import { memberRows } from "./cluster/cluster-screen.ts";

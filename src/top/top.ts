@@ -3,7 +3,7 @@
 import type { ByteText } from "../base/byte-text.ts";
 import { failureText } from "../client/failure-text.ts";
 import type { Client } from "../client/index.ts";
-import type { ClusterState } from "../cluster-facts/index.ts";
+import type { ClusterState } from "../doctor/facts/index.ts";
 import type { Change, Power } from "./changes.ts";
 import { ClusterScreen } from "./cluster/cluster-screen.ts";
 import { footerRow, frame, hintSpans, SIZE_MIN, smallFrame, titleRow } from "./frame.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { parseMemberUrls } from "../../base/cluster-urls/index.ts";
 import { parseGoInteger, strconvError } from "../../base/go-number.ts";
-import { parseMemberUrls } from "../../cluster-urls/index.ts";
 import type { Call } from "../command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
 

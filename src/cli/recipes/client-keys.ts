@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { Changes, KeyCalls, WatchedRange } from "../../api/key-queue.ts";
 import type { Init, MethodDescriptor } from "../../api/message-codec.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import { type Client, RpcError, WatchStream } from "../../client/index.ts";
-import type { Changes, KeyCalls, WatchedRange } from "../../concurrency/key-queue.ts";
 
 /** The server has ended a watch. */
 export class LostWatcher extends Error {

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService, RangeResponse } from "../../api/gen/etcdserverpb.ts";
-import { type ByteText, encodeText } from "../../base/byte-text.ts";
-import { type Client, RpcError } from "../../client/index.ts";
 import {
   createdAt,
   joinQueue,
   leaders,
   type Participant,
   untilFirst,
-} from "../../concurrency/key-queue.ts";
+} from "../../api/key-queue.ts";
+import { type ByteText, encodeText } from "../../base/byte-text.ts";
+import { type Client, RpcError } from "../../client/index.ts";
 import { ClientKeys, LostWatcher } from "./client-keys.ts";
 import { revokingIfStopped } from "./lease-session.ts";
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService, type ResponseHeader } from "../../api/gen/etcdserverpb.ts";
+import { joinQueue, untilFirst } from "../../api/key-queue.ts";
 import type { Client } from "../../client/index.ts";
-import { joinQueue, untilFirst } from "../../concurrency/key-queue.ts";
 import { ClientKeys } from "./client-keys.ts";
 import { revokingIfStopped } from "./lease-session.ts";
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { StoppedError } from "../../member/conversion/work-thread.ts";
 import type { BuildHooks } from "../../offline/build/build-in-worker.ts";
 import { catchStopSignals, isHangupIgnored, type StopSignal } from "../../platform/signals.ts";
-import { StoppedError } from "../../store-conversion/work-thread.ts";
 import type { Call } from "../command.ts";
 import { ByteProgress } from "./byte-progress.ts";
 

@@ -13,8 +13,8 @@ import type { Call } from "../../cli/command.ts";
 import { commandDeadline, durationMs, openSession } from "../../cli/connect.ts";
 import { failureAdvice } from "../../client/failure-text.ts";
 import { Client, httpGet } from "../../client/index.ts";
-import { parseMetrics } from "../../cluster-facts/index.ts";
 import type { Member } from "../../core/membership/index.ts";
+import { parseMetrics } from "../../doctor/facts/index.ts";
 import { clientPolicy, commandLineFlags } from "./client-policy.ts";
 import type { Setup } from "./setup-file.ts";
 

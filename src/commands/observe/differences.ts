@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { AuthService } from "../../api/gen/etcdserverpb.ts";
-import { readAuthFacts } from "../../cluster-facts/index.ts";
-import { mixedClusterWarnings, unpatchedPeerProblem } from "../../core/diagnosis/index.ts";
+import { mixedClusterWarnings, unpatchedPeerProblem } from "../../doctor/diagnosis/index.ts";
+import { readAuthFacts } from "../../doctor/facts/index.ts";
 import { configuredPeerClient } from "../../server/assembly/index.ts";
 import type { ServerConfig } from "../../server/config/index.ts";
 import { fetchVersions } from "../../server/peers/index.ts";

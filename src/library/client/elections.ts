@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
-import { createdAt, firstIn, queueRange } from "../../concurrency/key-queue.ts";
+import { createdAt, firstIn, queueRange } from "../../api/key-queue.ts";
 import { aSignal, checkOptions } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
 import { LeaseLostError } from "./errors.ts";

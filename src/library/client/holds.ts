@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
+import { untilDeleted } from "../../api/key-queue.ts";
 import { timerDelay } from "../../base/timer-delay.ts";
 import { within } from "../../client/index.ts";
-import { untilDeleted } from "../../concurrency/key-queue.ts";
 import { aTtl, checkOptions, describe, LIMITS } from "./arguments.ts";
 import type { Calls } from "./calls.ts";
 import { EtcdError, explained, LeaseLostError, TimeoutError } from "./errors.ts";

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
-import type { Init, MethodDescriptor } from "../../api/message-codec.ts";
-import { type CallOptions, within } from "../../client/index.ts";
 import {
   type Changes,
   joinQueue,
   type KeyCalls,
   untilFirst,
   type WatchedRange,
-} from "../../concurrency/key-queue.ts";
+} from "../../api/key-queue.ts";
+import type { Init, MethodDescriptor } from "../../api/message-codec.ts";
+import { type CallOptions, within } from "../../client/index.ts";
 import type { Calls } from "./calls.ts";
 import { CompactedError, isTransient, LeaseLostError } from "./errors.ts";
 import type { Lease } from "./leases.ts";

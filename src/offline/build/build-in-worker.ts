@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { threadUrl } from "../../base/thread-url.ts";
-import { resultOf, type WorkHooks, withWorkThread } from "../../store-conversion/work-thread.ts";
+import { resultOf, type WorkHooks, withWorkThread } from "../../member/conversion/work-thread.ts";
 import type { BuildCalls, BuildJob } from "./build-thread.ts";
 import type { RestoreNote } from "./restore-build.ts";
 

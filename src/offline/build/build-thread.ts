@@ -2,10 +2,14 @@
 //
 // The thread that builds a data directory or a snapshot file.
 
+import {
+  type Outcome,
+  outcomeOf,
+  type Spelling,
+} from "../../member/conversion/describe-failure.ts";
+import type { ReportProgress } from "../../member/conversion/progress.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { serveParentThread } from "../../platform/worker-thread.ts";
-import { type Outcome, outcomeOf, type Spelling } from "../../store-conversion/describe-failure.ts";
-import type { ReportProgress } from "../../store-conversion/progress.ts";
 import { buildDefragmented, type DefragmentJob } from "./defragment-build.ts";
 import { buildExported, type ExportJob } from "./export-build.ts";
 import { buildRestored, type RestoreJob, type RestoreNote } from "./restore-build.ts";

@@ -4,7 +4,7 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
 import { copyDatabase, writeDatabase } from "../../core/etcd-db/index.ts";
-import { CountedSource, type ReportProgress } from "../../store-conversion/progress.ts";
+import { CountedSource, type ReportProgress } from "../../member/conversion/progress.ts";
 
 export interface DefragmentJob {
   /** The database. */

@@ -12,9 +12,9 @@ import { ClusterMembership } from "../../core/membership/index.ts";
 import { type ConfState, EMPTY_CONF_STATE, type Entry, EntryType } from "../../core/raft/index.ts";
 import { encodeMembershipV2, Snapshotter } from "../../core/snap/index.ts";
 import { lastValidSnapshot, readLog, Wal } from "../../core/wal/index.ts";
+import { type ExportEdits, exportRows } from "../../member/conversion/index.ts";
+import type { ReportProgress } from "../../member/conversion/progress.ts";
 import type { DataPaths } from "../../member/index.ts";
-import { type ExportEdits, exportRows } from "../../store-conversion/index.ts";
-import type { ReportProgress } from "../../store-conversion/progress.ts";
 import { requireSoundStore } from "../sound-store.ts";
 import { atMost, minorOf, type StorageVersion, versionEdits } from "./version-edits.ts";
 

@@ -21,6 +21,9 @@ import { EMPTY_CONF_STATE } from "../../core/raft/index.ts";
 import { encodeMembershipV2, Snapshotter } from "../../core/snap/index.ts";
 import { restoredClusterId } from "../../core/startup/index.ts";
 import { Wal } from "../../core/wal/index.ts";
+import { checkHash, checkOutcome } from "../../member/conversion/check-hash.ts";
+import { importRows } from "../../member/conversion/index.ts";
+import { CountedSource, type ReportProgress } from "../../member/conversion/progress.ts";
 import {
   bootstrapCluster,
   type DataPaths,
@@ -41,9 +44,6 @@ import {
 } from "../../recovery/files/index.ts";
 import type { ArchiveSource } from "../../recovery/read/choose-timeline.ts";
 import type { Replayed } from "../../recovery/read/replay-archive.ts";
-import { checkHash, checkOutcome } from "../../store-conversion/check-hash.ts";
-import { importRows } from "../../store-conversion/index.ts";
-import { CountedSource, type ReportProgress } from "../../store-conversion/progress.ts";
 import type { Plan } from "../recover/choose-recovery.ts";
 import type { Salvaged } from "../salvage/salvage-store.ts";
 import { writeStoreDatabase } from "./store-database.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { CLUSTER_KEYS, META_KEYS } from "../../api/storage-schema.ts";
-import type { ExportEdits } from "../../store-conversion/index.ts";
+import type { ExportEdits } from "../../member/conversion/index.ts";
 
 export type StorageVersion = "3.5" | "3.6" | "3.7";
 

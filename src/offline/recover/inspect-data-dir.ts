@@ -14,6 +14,7 @@ import {
 } from "../../core/backend/index.ts";
 import { compareEnds, type EntryId, endOf } from "../../core/startup/index.ts";
 import { type LogRun, readRuns } from "../../core/wal/index.ts";
+import { checkDerivedTables } from "../../member/conversion/index.ts";
 import {
   dataPaths,
   isMarkedOutvoted,
@@ -21,7 +22,6 @@ import {
   originPath,
   readOrigin,
 } from "../../member/index.ts";
-import { checkDerivedTables } from "../../store-conversion/index.ts";
 import { bigEndian } from "../check/check-position.ts";
 import {
   isOwnStore,

@@ -14,8 +14,8 @@ import { openLmdbBackend, readOnlyBackend, readStore } from "../../core/backend/
 import { MvccStore } from "../../core/mvcc/index.ts";
 import { type Entry, EntryType } from "../../core/raft/index.ts";
 import { readRuns, Wal } from "../../core/wal/index.ts";
+import { replayRuns } from "../../member/conversion/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
-import { replayRuns } from "../../store-conversion/index.ts";
 import { type KeySpan, type Losses, lossLines } from "./losses.ts";
 import { LostKeys } from "./lost-keys.ts";
 import { salvageStore } from "./salvage-store.ts";

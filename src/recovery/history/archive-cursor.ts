@@ -6,7 +6,7 @@ import { compareBytes, copyBytes, EMPTY_BYTES, equalBytes } from "../../base/byt
 import type { Disk } from "../../base/contracts/disk.ts";
 import { invariant } from "../../base/invariant.ts";
 import { isEditable } from "../../kubernetes/object-key.ts";
-import type { ReportProgress } from "../../store-conversion/progress.ts";
+import type { ReportProgress } from "../../member/conversion/progress.ts";
 import { latestRevisionAt } from "../read/absence.ts";
 import type { ArchiveSource } from "../read/choose-timeline.ts";
 import type { KeyEvent } from "../read/key-event.ts";

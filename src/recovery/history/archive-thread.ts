@@ -2,10 +2,10 @@
 //
 // The thread that replays an archive for a command that reads it.
 
+import { type Outcome, outcomeOf } from "../../member/conversion/describe-failure.ts";
+import type { WorkHooks } from "../../member/conversion/work-thread.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { serveParentThread } from "../../platform/worker-thread.ts";
-import { type Outcome, outcomeOf } from "../../store-conversion/describe-failure.ts";
-import type { WorkHooks } from "../../store-conversion/work-thread.ts";
 import { ArchiveCursor } from "./archive-cursor.ts";
 
 const cursor = new ArchiveCursor(new NodeDisk(), (...given) => parent.notify("report", ...given));

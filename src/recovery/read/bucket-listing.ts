@@ -3,7 +3,7 @@
 import { joinBucketUrl } from "../../base/bucket-url.ts";
 import { errorText } from "../../base/error-text.ts";
 import type { ByteSource } from "../../core/bolt/index.ts";
-import { BucketFailure } from "../../store-conversion/errors.ts";
+import { BucketFailure } from "../../member/conversion/errors.ts";
 import {
   ARCHIVE_NAME,
   backupsAmong,

@@ -6,7 +6,7 @@ import { type Disk, DiskError, type DiskFile } from "../../base/contracts/disk.t
 import { errorText } from "../../base/error-text.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
 import { OperatingError } from "../../base/operating-error.ts";
-import { BucketFailure, CorruptFile } from "../../store-conversion/errors.ts";
+import { BucketFailure, CorruptFile } from "../../member/conversion/errors.ts";
 import { compressionOf, isEncryptedFile } from "../files/index.ts";
 import { chunksOf, unpacked } from "./unpacking.ts";
 

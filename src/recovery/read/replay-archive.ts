@@ -17,11 +17,11 @@ import {
 import { type Backend, lmdbFormat, openLmdbBackend } from "../../core/backend/index.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
 import type { StoredEvent } from "../../core/mvcc/index.ts";
+import { checkHash } from "../../member/conversion/check-hash.ts";
+import { CorruptFile } from "../../member/conversion/errors.ts";
+import { EntryReplayer, importRows } from "../../member/conversion/index.ts";
+import { CountedSource, type ReportProgress } from "../../member/conversion/progress.ts";
 import { systemClock } from "../../platform/system-clock.ts";
-import { checkHash } from "../../store-conversion/check-hash.ts";
-import { CorruptFile } from "../../store-conversion/errors.ts";
-import { EntryReplayer, importRows } from "../../store-conversion/index.ts";
-import { CountedSource, type ReportProgress } from "../../store-conversion/progress.ts";
 import { databasePosition } from "../files/index.ts";
 import { latestRevisionAt } from "./absence.ts";
 import type { Catalog, ChainBase } from "./catalog.ts";

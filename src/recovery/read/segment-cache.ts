@@ -5,9 +5,9 @@ import { isBucketUrl } from "../../base/bucket-url.ts";
 import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { decodeSegment, type SegmentBody, SegmentError } from "../../core/archive/index.ts";
+import { BucketFailure } from "../../member/conversion/errors.ts";
 import { BucketError } from "../../platform/s3-error.ts";
 import { createSha256 } from "../../platform/sha256.ts";
-import { BucketFailure } from "../../store-conversion/errors.ts";
 import { ENCRYPTED_SUFFIX, type SegmentFile } from "../files/index.ts";
 import { plainBytes } from "./decryption.ts";
 

@@ -8,13 +8,13 @@ import { siBytes } from "../../base/si-bytes.ts";
 import { plannedDiskBytes, secondCopyBytes } from "../../base/space.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
+import { isBefore35, tooOldFor } from "../../core/membership/index.ts";
+import { QUOTA_BYTES_DEFAULT } from "../../core/quota/index.ts";
 import {
   type AuthFacts,
   mixedClusterWarnings,
   unpatchedPeerProblem,
-} from "../../core/diagnosis/index.ts";
-import { isBefore35, tooOldFor } from "../../core/membership/index.ts";
-import { QUOTA_BYTES_DEFAULT } from "../../core/quota/index.ts";
+} from "../../doctor/diagnosis/index.ts";
 import { diskSpace } from "../../platform/disk-space.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import {

@@ -9,8 +9,8 @@
 import { MIN_CLUSTER_VERSION } from "../../api/versions.ts";
 import { pause } from "../../base/contracts/timers.ts";
 import { isListedAsObserver } from "../../base/observer.ts";
-import { unpatchedPeerProblem } from "../../core/diagnosis/index.ts";
 import { isBefore35, type Member, mayHave34Members } from "../../core/membership/index.ts";
+import { unpatchedPeerProblem } from "../../doctor/diagnosis/index.ts";
 import { DataDirError } from "../bootstrap/index.ts";
 import { fetchVersions, type PeerClient } from "../peers/index.ts";
 import type { Assembly } from "./assembly.ts";

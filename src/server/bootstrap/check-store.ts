@@ -14,7 +14,7 @@ import {
   openMemoryBackend,
   readStore,
 } from "../../core/backend/index.ts";
-import { verifyPages, verifyStore } from "../../store-conversion/index.ts";
+import { verifyPages, verifyStore } from "../../member/conversion/index.ts";
 import { CorruptDataDirError, type DataPaths, storeError } from "./data-dir.ts";
 
 /** A store's position in the WAL, its storage version and its members. */

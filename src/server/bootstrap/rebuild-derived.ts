@@ -5,8 +5,8 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
 import { errorText } from "../../base/error-text.ts";
 import { type CorruptionError, corruptionIn } from "../../core/backend/index.ts";
+import { rebuildDerivedTables, verifyStore } from "../../member/conversion/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
-import { rebuildDerivedTables, verifyStore } from "../../store-conversion/index.ts";
 import { DataDirError, type DataPaths } from "./data-dir.ts";
 
 const CALLER = "bootstrap/rebuild-derived.ts";

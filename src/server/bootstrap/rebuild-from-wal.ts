@@ -4,7 +4,7 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { completeLog } from "../../core/wal/index.ts";
-import { replayRuns } from "../../store-conversion/index.ts";
+import { replayRuns } from "../../member/conversion/index.ts";
 import { DataDirError, type DataPaths } from "./data-dir.ts";
 import { logStart } from "./member-state.ts";
 

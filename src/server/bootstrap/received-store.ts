@@ -13,7 +13,7 @@ import { lmdbFormat } from "../../core/backend/index.ts";
 import type { Snapshot } from "../../core/raft/index.ts";
 import { Snapshotter } from "../../core/snap/index.ts";
 import { lastValidSnapshot, WalError } from "../../core/wal/index.ts";
-import { importInWorker, type SentSnapshot } from "../../store-conversion/index.ts";
+import { importInWorker, type SentSnapshot } from "../../member/conversion/index.ts";
 import type { DataPaths } from "./data-dir.ts";
 import { takePageSnapshot } from "./received-page-snapshot.ts";
 import { writeArriving } from "./write-arriving.ts";

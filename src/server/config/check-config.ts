@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { withoutCredentials } from "../../base/bucket-url.ts";
+import { joinUrls } from "../../base/cluster-urls/index.ts";
 import { formatGoDuration } from "../../base/go-duration.ts";
 import { InvariantError } from "../../base/invariant.ts";
 import { SECRET_FLAGS } from "../../base/secret-flags.ts";
-import { joinUrls } from "../../cluster-urls/index.ts";
 import { parseCommandLine } from "./command-line.ts";
 import type { ReadFile } from "./config-file.ts";
 import type { ConfigLine } from "./config-line.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { parseMemberUrls } from "../../base/cluster-urls/index.ts";
 import { systemErrorText } from "../../base/system-error.ts";
-import { parseMemberUrls } from "../../cluster-urls/index.ts";
 import {
   type ConfigYaml,
   type Json,

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import {
+  isSecure,
+  joinUrls,
+  type MemberUrl,
+  parseMemberUrls,
+} from "../../base/cluster-urls/index.ts";
 import { timerDelay } from "../../base/timer-delay.ts";
-import { isSecure, joinUrls, type MemberUrl, parseMemberUrls } from "../../cluster-urls/index.ts";
 import { readAudit } from "./audit-config.ts";
 import { readAuthToken } from "./auth-token.ts";
 import { readAutoCompaction } from "./auto-compaction.ts";

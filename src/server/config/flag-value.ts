@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { joinUrls, type MemberUrl, parseMemberUrls } from "../../base/cluster-urls/index.ts";
 import { parseScalar, type ScalarType } from "../../base/flag-input.ts";
 import { goQuote } from "../../base/go-quote.ts";
 import { InvariantError } from "../../base/invariant.ts";
-import { joinUrls, type MemberUrl, parseMemberUrls } from "../../cluster-urls/index.ts";
 import { parseFeatureGates } from "./feature-gates.ts";
 import type { FlagRow } from "./flag-row.ts";
 

@@ -4,9 +4,9 @@
 // gets a warning. But a top-level `client-cert-auth: true` would admit every client, so a protection that
 // was asked for and is not in force prevents the start.
 
+import { isSecure } from "../../base/cluster-urls/index.ts";
 import type { Environment } from "../../base/flag-input.ts";
 import { editDistance, nearestWord } from "../../base/nearest-word.ts";
-import { isSecure } from "../../cluster-urls/index.ts";
 import type { ConfigFile } from "./config-file.ts";
 import type { FlagRow } from "./flag-row.ts";
 import { flagTable } from "./flag-table.ts";

@@ -26,7 +26,7 @@ export {
   type MemberUrl,
   parseInitialCluster,
   parseMemberUrls,
-} from "../../cluster-urls/index.ts";
+} from "../../base/cluster-urls/index.ts";
 export type { AuditConfig } from "./audit-config.ts";
 export type { BackendTuning } from "./backend-tuning.ts";
 export {

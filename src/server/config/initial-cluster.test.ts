@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { checkInitialCluster, parseInitialCluster } from "../../cluster-urls/index.ts";
-import { formatInitialCluster } from "../../cluster-urls/initial-cluster.ts";
+import { checkInitialCluster, parseInitialCluster } from "../../base/cluster-urls/index.ts";
+import { formatInitialCluster } from "../../base/cluster-urls/initial-cluster.ts";
 import { loadServerConfig } from "./load.ts";
 
 function config(argv: readonly string[]) {

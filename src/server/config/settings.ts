@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { MemberUrl } from "../../base/cluster-urls/index.ts";
 import { nanosecondsToMs } from "../../base/go-duration.ts";
 import { InvariantError, invariant } from "../../base/invariant.ts";
-import type { MemberUrl } from "../../cluster-urls/index.ts";
 import { gatesWithoutMeaning } from "./feature-gates.ts";
 import { findFlag } from "./flag-table.ts";
 import { defaultFlagValue, type FlagValue, formatFlagValue } from "./flag-value.ts";

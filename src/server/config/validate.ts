@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { goQuote } from "../../base/go-quote.ts";
 import {
   checkBindUrls,
   checkHostUrls,
   joinUrls,
   type MemberUrl,
-} from "../../cluster-urls/index.ts";
+} from "../../base/cluster-urls/index.ts";
+import { goQuote } from "../../base/go-quote.ts";
 import { auditProblem, wildcardPrefixes } from "./audit-config.ts";
 import { retentionDoubt } from "./auto-compaction.ts";
 import { backupProblem } from "./backup-config.ts";

@@ -13,7 +13,7 @@ import {
   FRAME_RST_STREAM,
   FRAME_SETTINGS,
   FRAME_WINDOW_UPDATE,
-} from "../../http2/frames.ts";
+} from "../../api/http2/frames.ts";
 import type { Method } from "./index.ts";
 import {
   data,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { putUint32 } from "../../api/http2/frames.ts";
 import { copySlice, EMPTY_BUFFER } from "../../base/bytes.ts";
 import { bufferView, freeBytes } from "../../base/free-bytes.ts";
-import { putUint32 } from "../../http2/frames.ts";
 
 /** Small pieces share chunks of at most this size. */
 const SHARED_CHUNK_BYTES_MAX = 16 * 1024;

@@ -2,8 +2,7 @@
 
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
-import type { Clock } from "../../base/contracts/clock.ts";
-import { FrameSplitter } from "../../http2/frame-splitter.ts";
+import { FrameSplitter } from "../../api/http2/frame-splitter.ts";
 import {
   clientPreface,
   ErrorCode,
@@ -13,7 +12,8 @@ import {
   FRAME_WINDOW_UPDATE,
   putUint32,
   WINDOW_BYTES_DEFAULT,
-} from "../../http2/frames.ts";
+} from "../../api/http2/frames.ts";
+import type { Clock } from "../../base/contracts/clock.ts";
 import type { HttpHandler } from "../net/index.ts";
 import type { DeadlineWheel } from "./deadline-wheel.ts";
 import { FrameHandler, type FrameHandlerDependencies } from "./frame-handler.ts";

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Socket } from "node:net";
+import type { ErrorCode } from "../../api/http2/frames.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
-import type { ErrorCode } from "../../http2/frames.ts";
 import { type HttpHandler, peerAddressOf } from "../net/index.ts";
 import type { Observe } from "./call.ts";
 import { Connection, type ConnectionShare, type RequestKinds } from "./connection.ts";

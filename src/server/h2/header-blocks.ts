@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { HpackDecoder, HpackError } from "../../api/http2/hpack/hpack-decoder.ts";
 import { EMPTY_BUFFER } from "../../base/bytes.ts";
-import { HpackDecoder, HpackError } from "../../http2/hpack/hpack-decoder.ts";
 import type { HeldBytes } from "./held-bytes.ts";
 import type { H2Limits } from "./limits.ts";
 import type { MethodTable } from "./method-table.ts";

@@ -19,7 +19,7 @@ import {
   FRAME_RST_STREAM,
   FRAME_SETTINGS,
   FRAME_WINDOW_UPDATE,
-} from "../../http2/frames.ts";
+} from "../../api/http2/frames.ts";
 import type { GrpcEndpointOptions, Method, UnaryCall } from "./index.ts";
 import type { H2Limits } from "./limits.ts";
 import {

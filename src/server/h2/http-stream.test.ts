@@ -9,7 +9,7 @@ import {
   FLAG_END_HEADERS,
   FLAG_END_STREAM,
   SETTING_INITIAL_WINDOW_SIZE,
-} from "../../http2/frames.ts";
+} from "../../api/http2/frames.ts";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../net/index.ts";
 import { data, headers, message, request, setting } from "./testing/raw-client.ts";
 import { ECHO, echo, greet, serve } from "./testing/served-endpoint.ts";

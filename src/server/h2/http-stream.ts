@@ -2,7 +2,7 @@
 
 import type { Socket } from "node:net";
 import { Readable, Writable } from "node:stream";
-import { ErrorCode } from "../../http2/frames.ts";
+import { ErrorCode } from "../../api/http2/frames.ts";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../net/index.ts";
 import { ByteQueue } from "./byte-queue.ts";
 import type { Deadlined } from "./deadline-wheel.ts";

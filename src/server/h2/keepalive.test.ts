@@ -3,7 +3,7 @@
 import { createServer, type Server } from "node:net";
 import { type ConnectionOptions, connect, createServer as createTlsServer } from "node:tls";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { ErrorCode, FLAG_ACK, FRAME_GOAWAY, FRAME_PING } from "../../http2/frames.ts";
+import { ErrorCode, FLAG_ACK, FRAME_GOAWAY, FRAME_PING } from "../../api/http2/frames.ts";
 import type { GrpcEndpoint, GrpcEndpointOptions, KeepaliveOptions } from "./index.ts";
 import { frame, headers, RawClient, request, requestFields } from "./testing/raw-client.ts";
 import { ECHO, greet as greetServed, HOLD, ManualClock, serve } from "./testing/served-endpoint.ts";

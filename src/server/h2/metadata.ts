@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { HeaderEntry, HeaderKind } from "../../http2/hpack/header-entry.ts";
+import { HeaderEntry, HeaderKind } from "../../api/http2/hpack/header-entry.ts";
 
 /** The client's metadata. Nothing is copied or decoded before it is used. */
 export class Metadata {

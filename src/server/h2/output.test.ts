@@ -11,7 +11,7 @@ import {
   FRAME_PING,
   FRAME_WINDOW_UPDATE,
   PING_BYTES,
-} from "../../http2/frames.ts";
+} from "../../api/http2/frames.ts";
 import { DELAY_MS_MAX, FlushQueue, LONG_DELAY_MS_MAX } from "./flush-queue.ts";
 import { BANDWIDTH_BYTES, BANDWIDTH_PING, BURST_BYTES, Output, OutputPool } from "./output.ts";
 

@@ -11,7 +11,7 @@ import {
   SETTING_MAX_HEADER_LIST_SIZE,
   uint32At,
   WINDOW_BYTES_MAX,
-} from "../../http2/frames.ts";
+} from "../../api/http2/frames.ts";
 import type { H2Limits } from "./limits.ts";
 
 const ENTRY_BYTES = 6;

@@ -21,7 +21,7 @@ import {
   FRAME_WINDOW_UPDATE,
   SETTING_HEADER_TABLE_SIZE,
   SETTING_INITIAL_WINDOW_SIZE,
-} from "../../http2/frames.ts";
+} from "../../api/http2/frames.ts";
 import type { Method, StreamCall } from "./index.ts";
 import {
   block,

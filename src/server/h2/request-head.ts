@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { ErrorCode } from "../../api/http2/frames.ts";
+import { type HeaderEntry, HeaderKind } from "../../api/http2/hpack/header-entry.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
-import { ErrorCode } from "../../http2/frames.ts";
-import { type HeaderEntry, HeaderKind } from "../../http2/hpack/header-entry.ts";
 import { base64ErrorAt, Metadata } from "./metadata.ts";
 import type { MethodEntry, MethodTable } from "./method-table.ts";
 import { parseTimeout, quoted } from "./status.ts";

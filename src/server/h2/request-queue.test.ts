@@ -7,7 +7,7 @@ import {
   FRAME_RST_STREAM,
   FRAME_SETTINGS,
   FRAME_WINDOW_UPDATE,
-} from "../../http2/frames.ts";
+} from "../../api/http2/frames.ts";
 import { type GrpcEndpointOptions, HeldBytes, type Method } from "./index.ts";
 import { Intake, Usage } from "./intake.ts";
 import { defaultLimits } from "./limits.ts";

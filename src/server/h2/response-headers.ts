@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { STATIC_ENTRIES, TABLE_BYTES_MAX } from "../../api/http2/hpack/hpack-table.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { STATIC_ENTRIES, TABLE_BYTES_MAX } from "../../http2/hpack/hpack-table.ts";
 import type { Trailers } from "./call.ts";
 import { percentEncode } from "./status.ts";
 

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { copySlice, EMPTY_BYTES } from "../../base/bytes.ts";
-import { GrpcCode } from "../../base/grpc-code.ts";
 import {
   FLAG_END_HEADERS,
   FLAG_END_STREAM,
@@ -15,7 +13,9 @@ import {
   putUint32,
   WINDOW_BYTES_DEFAULT,
   WINDOW_BYTES_MAX,
-} from "../../http2/frames.ts";
+} from "../../api/http2/frames.ts";
+import { copySlice, EMPTY_BYTES } from "../../base/bytes.ts";
+import { GrpcCode } from "../../base/grpc-code.ts";
 import { ByteQueue } from "./byte-queue.ts";
 import type { Trailers } from "./call.ts";
 import type { HeldBytes } from "./held-bytes.ts";

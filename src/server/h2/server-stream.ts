@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { gunzipSync } from "node:zlib";
+import type { ErrorCode } from "../../api/http2/frames.ts";
+import type { GrpcFailure } from "../../api/http2/message-assembly.ts";
+import { MessageAssembly, type MessageSink } from "../../api/http2/message-assembly.ts";
 import { errorText } from "../../base/error-text.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
-import type { ErrorCode } from "../../http2/frames.ts";
-import type { GrpcFailure } from "../../http2/message-assembly.ts";
-import { MessageAssembly, type MessageSink } from "../../http2/message-assembly.ts";
 import type { CancelReason, Trailers } from "./call.ts";
 import type { Deadlined } from "./deadline-wheel.ts";
 import type { Metadata } from "./metadata.ts";

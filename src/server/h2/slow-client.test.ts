@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, test, vi } from "vitest";
-import { ErrorCode, FLAG_END_STREAM, FRAME_RST_STREAM } from "../../http2/frames.ts";
+import { ErrorCode, FLAG_END_STREAM, FRAME_RST_STREAM } from "../../api/http2/frames.ts";
 import type { Method } from "./index.ts";
 import {
   data,

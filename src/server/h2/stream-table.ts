@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Socket } from "node:net";
-import { EMPTY_BUFFER } from "../../base/bytes.ts";
-import { encodeSettings } from "../../http2/encode.ts";
+import { encodeSettings } from "../../api/http2/encode.ts";
 import {
   ErrorCode,
   FRAME_HEADER_BYTES,
@@ -11,7 +10,8 @@ import {
   FRAME_WINDOW_UPDATE,
   SETTING_INITIAL_WINDOW_SIZE,
   WINDOW_BYTES_DEFAULT,
-} from "../../http2/frames.ts";
+} from "../../api/http2/frames.ts";
+import { EMPTY_BUFFER } from "../../base/bytes.ts";
 import { type HttpHandler, localAddressOf } from "../net/index.ts";
 import type { DeadlineWheel } from "./deadline-wheel.ts";
 import type { HeldBytes } from "./held-bytes.ts";

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { FRAME_BYTES_MAX, MESSAGE_PREFIX_BYTES, uint32At } from "../../api/http2/frames.ts";
 import { lend, reclaim } from "../../base/borrowed-bytes.ts";
 import { bytesIn } from "../../base/bytes.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
-import { FRAME_BYTES_MAX, MESSAGE_PREFIX_BYTES, uint32At } from "../../http2/frames.ts";
 import type { CancelReason, Trailers, UnaryCall, UnaryHandler } from "./call.ts";
 import type { MethodCounters } from "./method-table.ts";
 import type { RequestHead } from "./request-head.ts";

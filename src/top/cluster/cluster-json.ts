@@ -7,7 +7,7 @@ import {
   type MemberState,
   quotaOf,
   roleOf,
-} from "../../cluster-facts/index.ts";
+} from "../../doctor/facts/index.ts";
 import { lagOf, problemsOf, redirectReasonOf } from "./member-advice.ts";
 import { statusLine, type Word } from "./status-line.ts";
 

@@ -2,8 +2,8 @@
 
 import { inContext } from "../../cli/contexts/suggested-commands.ts";
 import type { Client } from "../../client/index.ts";
-import type { ClusterState, Figures, MemberState, Weight } from "../../cluster-facts/index.ts";
-import type { DoctorFinding } from "../../core/diagnosis/index.ts";
+import type { DoctorFinding } from "../../doctor/diagnosis/index.ts";
+import type { ClusterState, Figures, MemberState, Weight } from "../../doctor/facts/index.ts";
 import { type Change, memberChange, type Power } from "../changes.ts";
 import { ListCursor } from "../list-cursor.ts";
 import {

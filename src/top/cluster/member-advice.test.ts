@@ -8,8 +8,8 @@ import {
   status,
   wellCluster,
 } from "../../../test/integration/top/sample-cluster.ts";
-import type { ClusterState } from "../../cluster-facts/index.ts";
-import { parseMetrics } from "../../cluster-facts/metrics.ts";
+import type { ClusterState } from "../../doctor/facts/index.ts";
+import { parseMetrics } from "../../doctor/facts/metrics.ts";
 import { plain } from "../row.ts";
 import { Top } from "../top.ts";
 import { adviceFor } from "./member-advice.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type ClusterState, isObserver, type MemberState } from "../../cluster-facts/index.ts";
-import { type Diagnosis, type DoctorFinding, diagnose } from "../../core/diagnosis/index.ts";
+import { type Diagnosis, type DoctorFinding, diagnose } from "../../doctor/diagnosis/index.ts";
+import { type ClusterState, isObserver, type MemberState } from "../../doctor/facts/index.ts";
 import { type Row, row } from "../row.ts";
 import { wrapWords } from "../text.ts";
 

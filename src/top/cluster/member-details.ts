@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { redirectCause } from "../../doctor/diagnosis/index.ts";
 import {
   type ClusterState,
   errorsIn,
@@ -7,8 +8,7 @@ import {
   type Metrics,
   quotaOf,
   roleOf,
-} from "../../cluster-facts/index.ts";
-import { redirectCause } from "../../core/diagnosis/index.ts";
+} from "../../doctor/facts/index.ts";
 import { type Row, row } from "../row.ts";
 import {
   bytesText,

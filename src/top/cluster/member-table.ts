@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { LAG_SLOW, QUOTA_SHORT } from "../../doctor/diagnosis/index.ts";
 import {
   countedBytes,
   fileBytesOf,
@@ -8,8 +9,7 @@ import {
   quotaOf,
   roleOf,
   slowestWithin,
-} from "../../cluster-facts/index.ts";
-import { LAG_SLOW, QUOTA_SHORT } from "../../core/diagnosis/index.ts";
+} from "../../doctor/facts/index.ts";
 import type { Row, Span, Style } from "../row.ts";
 import {
   bytesText,

@@ -10,9 +10,9 @@ import {
   status,
 } from "../../../test/integration/top/sample-cluster.ts";
 import { Member } from "../../api/gen/etcdserverpb.ts";
-import { ClusterState, type Metrics } from "../../cluster-facts/index.ts";
-import { parseMetrics } from "../../cluster-facts/metrics.ts";
-import { response } from "../../core/diagnosis/testing/sample-facts.ts";
+import { response } from "../../doctor/diagnosis/testing/sample-facts.ts";
+import { ClusterState, type Metrics } from "../../doctor/facts/index.ts";
+import { parseMetrics } from "../../doctor/facts/metrics.ts";
 import { clusterJson } from "./cluster-json.ts";
 import { memberDetails } from "./member-details.ts";
 import { statusLine } from "./status-line.ts";

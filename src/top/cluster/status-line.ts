@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { majorityOf } from "../../base/majority.ts";
-import type { ClusterState } from "../../cluster-facts/index.ts";
 import {
   observes,
   spareVoters,
   titleOf,
   votersOf,
   withoutObservers,
-} from "../../core/diagnosis/index.ts";
+} from "../../doctor/diagnosis/index.ts";
+import type { ClusterState } from "../../doctor/facts/index.ts";
 import { problemsOf } from "./member-advice.ts";
 
 export type Word = "HEALTHY" | "DEGRADED" | "NO QUORUM" | "ASKING" | "UNKNOWN";

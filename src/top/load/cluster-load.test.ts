@@ -4,8 +4,8 @@ import { expect, test } from "vitest";
 import { Load, LoadResponse, SlowRequest } from "../../api/gen/etcdx.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import { type Client, RpcError } from "../../client/index.ts";
-import type { MemberAccess } from "../../cluster-facts/index.ts";
-import { readClusterLoad } from "../../cluster-facts/index.ts";
+import type { MemberAccess } from "../../doctor/facts/index.ts";
+import { readClusterLoad } from "../../doctor/facts/index.ts";
 import { plain } from "../row.ts";
 import { LoadScreen } from "./load-screen.ts";
 

@@ -5,7 +5,7 @@ import {
   type Rate,
   readClusterLoad,
   type SlowAtMember,
-} from "../../cluster-facts/index.ts";
+} from "../../doctor/facts/index.ts";
 import type { Access } from "../access.ts";
 import { ListCursor } from "../list-cursor.ts";
 import { BESIDE_COLUMNS, emptyRow, type Row, row, type Size, sideBySide } from "../row.ts";

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { AuthService } from "../../../src/api/gen/etcdserverpb.ts";
 import { ETCDX_VERSION } from "../../../src/api/versions.ts";
 import { ctlProgram } from "../../../src/commands/ctl/index.ts";
-import { healthyFacts } from "../../../src/core/diagnosis/testing/sample-facts.ts";
+import { healthyFacts } from "../../../src/doctor/diagnosis/testing/sample-facts.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { startMember } from "../flags/started-member.ts";

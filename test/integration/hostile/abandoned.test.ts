@@ -13,7 +13,7 @@ import {
 } from "../../../src/api/gen/etcdserverpb.ts";
 import { ElectionService } from "../../../src/api/gen/v3electionpb.ts";
 import { LockService } from "../../../src/api/gen/v3lockpb.ts";
-import { ErrorCode, FRAME_RST_STREAM } from "../../../src/http2/frames.ts";
+import { ErrorCode, FRAME_RST_STREAM } from "../../../src/api/http2/frames.ts";
 import {
   frame,
   headers,

@@ -9,7 +9,7 @@ import {
   FRAME_PING,
   FRAME_RST_STREAM,
   FRAME_WINDOW_UPDATE,
-} from "../../../src/http2/frames.ts";
+} from "../../../src/api/http2/frames.ts";
 import { defaultLimits } from "../../../src/server/h2/limits.ts";
 import {
   data,

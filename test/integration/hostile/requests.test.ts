@@ -3,9 +3,9 @@
 
 import { describe, expect, test } from "vitest";
 import * as api from "../../../src/api/gen/etcdserverpb.ts";
+import { FLAG_END_STREAM } from "../../../src/api/http2/frames.ts";
 import { NESTED_MESSAGES_MAX } from "../../../src/base/wire-reader.ts";
 import { WireWriter } from "../../../src/base/wire-writer.ts";
-import { FLAG_END_STREAM } from "../../../src/http2/frames.ts";
 import {
   data,
   headers,

@@ -13,7 +13,7 @@ import {
   WatchResponse,
   WatchService,
 } from "../../../src/api/gen/etcdserverpb.ts";
-import { FLAG_END_STREAM } from "../../../src/http2/frames.ts";
+import { FLAG_END_STREAM } from "../../../src/api/http2/frames.ts";
 import {
   data,
   headers,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, onTestFinished, test } from "vitest";
-import type { ClusterState } from "../../../src/cluster-facts/index.ts";
+import type { ClusterState } from "../../../src/doctor/facts/index.ts";
 import { SIZE_MIN } from "../../../src/top/frame.ts";
 import type { Size } from "../../../src/top/row.ts";
 import { furtherScreens } from "../../../src/top/screens.ts";

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { Member, StatusResponse } from "../../../src/api/gen/etcdserverpb.ts";
-import { ClusterState, type Metrics } from "../../../src/cluster-facts/index.ts";
-import { parseMetrics } from "../../../src/cluster-facts/metrics.ts";
+import { ClusterState, type Metrics } from "../../../src/doctor/facts/index.ts";
+import { parseMetrics } from "../../../src/doctor/facts/metrics.ts";
 
 /** In local time, so that the screen is the same in every time zone. */
 export const START_MS = new Date(2026, 0, 2, 16, 4, 11).getTime();

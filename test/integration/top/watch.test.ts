@@ -3,7 +3,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { Client } from "../../../src/client/index.ts";
-import { ClusterState, Poll } from "../../../src/cluster-facts/index.ts";
+import { ClusterState, Poll } from "../../../src/doctor/facts/index.ts";
 import { deployment } from "../../../src/kubernetes/testing/sample-objects.ts";
 import { furtherScreens } from "../../../src/top/screens.ts";
 import { Top } from "../../../src/top/top.ts";

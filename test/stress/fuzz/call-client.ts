@@ -10,7 +10,7 @@ import {
   FRAME_HEADERS,
   FRAME_RST_STREAM,
   FRAME_WINDOW_UPDATE,
-} from "../../../src/http2/frames.ts";
+} from "../../../src/api/http2/frames.ts";
 import {
   data,
   frame,

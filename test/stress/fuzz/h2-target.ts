@@ -10,8 +10,8 @@ import {
   FRAME_PING,
   FRAME_RST_STREAM,
   uint32At,
-} from "../../../src/http2/frames.ts";
-import { HpackDecoder } from "../../../src/http2/hpack/hpack-decoder.ts";
+} from "../../../src/api/http2/frames.ts";
+import { HpackDecoder } from "../../../src/api/http2/hpack/hpack-decoder.ts";
 import { GrpcEndpoint, type Method } from "../../../src/server/h2/index.ts";
 import * as raw from "../../../src/server/h2/testing/raw-client.ts";
 import type { SeededRandom } from "../../support/harness/seeded-random.ts";

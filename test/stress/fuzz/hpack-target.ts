@@ -2,8 +2,8 @@
 // Header blocks, decoded one after another by one decoder. The result must be a list within its
 // limit, or an HPACK error.
 
-import { HpackDecoder, HpackError } from "../../../src/http2/hpack/hpack-decoder.ts";
-import { type Field, HpackTwin, type Indexing } from "../../../src/http2/testing/hpack-twin.ts";
+import { HpackDecoder, HpackError } from "../../../src/api/http2/hpack/hpack-decoder.ts";
+import { type Field, HpackTwin, type Indexing } from "../../../src/api/http2/testing/hpack-twin.ts";
 import type { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { joined, mutate, pick } from "./mutate.ts";
 import type { FuzzTarget } from "./target.ts";

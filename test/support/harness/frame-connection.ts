@@ -6,8 +6,8 @@ import {
   encodeFrame,
   encodeSettings,
   encodeWindowUpdate,
-} from "../../../src/http2/encode.ts";
-import { FrameSplitter } from "../../../src/http2/frame-splitter.ts";
+} from "../../../src/api/http2/encode.ts";
+import { FrameSplitter } from "../../../src/api/http2/frame-splitter.ts";
 import {
   clientPreface,
   FLAG_ACK,
@@ -21,7 +21,7 @@ import {
   SETTING_ENABLE_PUSH,
   SETTING_INITIAL_WINDOW_SIZE,
   WINDOW_BYTES_DEFAULT,
-} from "../../../src/http2/frames.ts";
+} from "../../../src/api/http2/frames.ts";
 
 const noPayload = Buffer.alloc(0);
 export const POST_OVER_HTTP = Buffer.of(0x83, 0x86);

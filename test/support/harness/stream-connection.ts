@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { encodeFrame, encodeWindowUpdate } from "../../../src/http2/encode.ts";
+import { encodeFrame, encodeWindowUpdate } from "../../../src/api/http2/encode.ts";
 import {
   FLAG_END_HEADERS,
   FLAG_END_STREAM,
@@ -11,7 +11,7 @@ import {
   MESSAGE_PREFIX_BYTES,
   SETTING_INITIAL_WINDOW_SIZE,
   WINDOW_BYTES_DEFAULT,
-} from "../../../src/http2/frames.ts";
+} from "../../../src/api/http2/frames.ts";
 import { FrameConnection, requestHeaders } from "./frame-connection.ts";
 
 /** The server's window on the connection and on each stream; refilled when half is used. */

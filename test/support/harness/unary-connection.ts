@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { encodeFrame } from "../../../src/http2/encode.ts";
+import { encodeFrame } from "../../../src/api/http2/encode.ts";
 import {
   FLAG_END_HEADERS,
   FLAG_END_STREAM,
   FRAME_DATA,
   FRAME_HEADERS,
   WINDOW_BYTES_MAX,
-} from "../../../src/http2/frames.ts";
+} from "../../../src/api/http2/frames.ts";
 import { FrameConnection, requestHeaders } from "./frame-connection.ts";
 
 const windows = { connection: 16 * 1024 * 1024, stream: WINDOW_BYTES_MAX };

@@ -9,7 +9,7 @@ import { EtcdDbError } from "../../../core/etcd-db/index.ts";
 import type { Member } from "../../../core/membership/index.ts";
 import { databaseFileName } from "../../../core/snap/index.ts";
 import { Wal } from "../../../core/wal/index.ts";
-import { type ImportDependencies, importRows } from "../../../store-conversion/index.ts";
+import { type ImportDependencies, importRows } from "../../../member/conversion/index.ts";
 import { rescue } from "../check-position.ts";
 import { DataDirError, type DataPaths } from "../data-dir.ts";
 import { corrupt, type GoDatabase, openGoDatabase } from "./go-database.ts";

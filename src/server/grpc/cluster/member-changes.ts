@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { GrpcCode, type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
+import { parseMemberUrls } from "../../../base/cluster-urls/index.ts";
 import type { Clock } from "../../../base/contracts/clock.ts";
 import type { Logger } from "../../../base/contracts/logger.ts";
 import { settlesWithin, type Timers } from "../../../base/contracts/timers.ts";
 import { majorityOf } from "../../../base/majority.ts";
 import { sha1 } from "../../../base/sha1.ts";
-import { parseMemberUrls } from "../../../cluster-urls/index.ts";
 import {
   addedMemberId,
   appearsAsLearner,

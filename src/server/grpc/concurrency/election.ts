@@ -13,7 +13,7 @@ import {
   type ProclaimResponse,
   type ResignResponse,
 } from "../../../api/gen/v3electionpb.ts";
-import { createdAt, firstIn, leaders, untilFirst } from "../../../concurrency/key-queue.ts";
+import { createdAt, firstIn, leaders, untilFirst } from "../../../api/key-queue.ts";
 import type { StreamCall, StreamListener } from "../../h2/index.ts";
 import type { Methods, UnaryMethods } from "../service.ts";
 import { singleRequest } from "../single-request.ts";

@@ -2,7 +2,7 @@
 
 import { KVService } from "../../../api/gen/etcdserverpb.ts";
 import { type LockRequest, type LockResponse, LockService } from "../../../api/gen/v3lockpb.ts";
-import { untilFirst } from "../../../concurrency/key-queue.ts";
+import { untilFirst } from "../../../api/key-queue.ts";
 import type { UnaryMethods } from "../service.ts";
 import type { CallerKeys } from "./caller-keys.ts";
 import { type Cleanup, type Coordination, forCaller, refusal } from "./for-caller.ts";

@@ -16,7 +16,7 @@ import {
   type Participant,
   queueKey,
   queueRange,
-} from "../../../concurrency/key-queue.ts";
+} from "../../../api/key-queue.ts";
 import { CallFailure } from "./call-failure.ts";
 import type { CallerKeys } from "./caller-keys.ts";
 

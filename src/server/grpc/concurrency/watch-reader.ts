@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { WatchRequest, WatchResponse } from "../../../api/gen/etcdserverpb.ts";
+import type { WatchedRange } from "../../../api/key-queue.ts";
 import { GrpcCode, rpcErrors } from "../../../api/rpc-errors.ts";
 import { Fifo } from "../../../base/fifo.ts";
-import type { WatchedRange } from "../../../concurrency/key-queue.ts";
 import type { AnswerListener, LocalCall } from "../../h2/index.ts";
 import { CallFailure } from "./call-failure.ts";
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { connect, type Socket } from "node:net";
-import { encodeFrame, encodeUint32 } from "../../../http2/encode.ts";
-import { type FrameSink, FrameSplitter } from "../../../http2/frame-splitter.ts";
+import { encodeFrame, encodeUint32 } from "../../../api/http2/encode.ts";
+import { type FrameSink, FrameSplitter } from "../../../api/http2/frame-splitter.ts";
 import {
   clientPreface,
   FLAG_ACK,
@@ -16,9 +16,9 @@ import {
   FRAME_SETTINGS,
   FRAME_WINDOW_UPDATE,
   uint32At,
-} from "../../../http2/frames.ts";
-import { HpackDecoder } from "../../../http2/hpack/hpack-decoder.ts";
-import { type Field, literal } from "../../../http2/testing/hpack-twin.ts";
+} from "../../../api/http2/frames.ts";
+import { HpackDecoder } from "../../../api/http2/hpack/hpack-decoder.ts";
+import { type Field, literal } from "../../../api/http2/testing/hpack-twin.ts";
 
 export interface Frame {
   readonly type: number;
@@ -33,7 +33,7 @@ export interface GoAway {
   readonly text: string;
 }
 
-export { encodeFrame as frame, encodeUint32 as number } from "../../../http2/encode.ts";
+export { encodeFrame as frame, encodeUint32 as number } from "../../../api/http2/encode.ts";
 
 export function setting(name: number, value: number): Buffer {
   const bytes = Buffer.alloc(6);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Backend, spaceLeft } from "../../../core/backend/index.ts";
+import { type ExportForm, StoreExport } from "../../../member/conversion/index.ts";
 import { OUTVOTED_TEXT } from "../../../member/index.ts";
-import { type ExportForm, StoreExport } from "../../../store-conversion/index.ts";
 import type { DataPaths } from "../../bootstrap/index.ts";
 import type { Member } from "../../replica/index.ts";
 import type { StateStream } from "./snapshot-post.ts";

@@ -7,7 +7,7 @@ import { pause, type Timers } from "../../../base/contracts/timers.ts";
 import { errorText } from "../../../base/error-text.ts";
 import { siBytes } from "../../../base/si-bytes.ts";
 import type { Message } from "../../../core/raft/index.ts";
-import type { ExportForm } from "../../../store-conversion/index.ts";
+import type { ExportForm } from "../../../member/conversion/index.ts";
 import { hexId } from "../headers.ts";
 import type { SnapshotObserver } from "../peer-metrics.ts";
 import type { PeerClient } from "../peer-request.ts";

@@ -3,13 +3,13 @@
 // A client thread keeps the headers of its last `CALLERS_MAX` callers, which looks like a leak until so many have called.
 
 import { KVService } from "../../../../src/api/gen/etcdserverpb.ts";
-import { encodeField, encodeFrame } from "../../../../src/http2/encode.ts";
+import { encodeField, encodeFrame } from "../../../../src/api/http2/encode.ts";
 import {
   FLAG_END_HEADERS,
   FLAG_END_STREAM,
   FRAME_DATA,
   FRAME_HEADERS,
-} from "../../../../src/http2/frames.ts";
+} from "../../../../src/api/http2/frames.ts";
 import { CALLERS_MAX } from "../../../../src/server/clients/records.ts";
 import {
   FrameConnection,
