@@ -10,10 +10,10 @@ import { badArguments, CommandFailure } from "../cli/failures/exit-code.ts";
 import { boolFlag, textFlag } from "../cli/flags/flag.ts";
 import { rejectDash } from "../cli/flags/ignored-input.ts";
 import { CtlGroup } from "../cli/help/command-groups.ts";
-import { largestPrefixes } from "../cli/keys/largest-prefixes.ts";
 import { withKeys } from "../cli/keys/open-keys.ts";
 import { failureText } from "../client/failure-text.ts";
 import type { Facts, Status } from "../doctor/index.ts";
+import { largestPrefixes } from "./largest-prefixes.ts";
 
 /** The exit codes of a Nagios plugin. */
 const EXIT_CODES: Readonly<Record<Status, number>> = { ok: 0, warning: 1, critical: 2, unknown: 3 };

@@ -5,13 +5,13 @@ import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { MemoryTerminal, runCtl } from "../../../test/integration/golden/run-ctl.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
+import { platformSettings } from "../../commands/ctl/context/platform-settings.ts";
 import { openTimedSession } from "../connect.ts";
 import { CommandReporter } from "../failures/command-reporter.ts";
 import { parseFlags } from "../flags/flag-parser.ts";
 import { globalFlags } from "../flags/global-flags.ts";
 import { inCompatMode, ownProgram } from "../own-program.ts";
 import { ContextStore } from "./context-store.ts";
-import { platformSettings } from "./platform-settings.ts";
 import { inContext } from "./suggested-commands.ts";
 
 const base = { name: "", summary: "", groups: [], commands: [], globalFlags };

@@ -90,7 +90,7 @@ export async function recentChanges(given: Call, typed: string): Promise<Candida
   try {
     for (const flag of ["dial-timeout", "command-timeout"])
       call.values.assign(flag, `${ANSWER_MS}ms`);
-    const changes = await (await import("../keys/show-changes.ts")).changeCandidates(call);
+    const changes = await (await import("../keys/change-candidates.ts")).changeCandidates(call);
     return changes
       .filter(({ text }) => text.startsWith(typed.replace(/^--change=/, "")))
       .slice(0, CHANGES_MAX);

@@ -2,8 +2,8 @@
 
 import { expect, test } from "vitest";
 import type { Client } from "../../client/index.ts";
-import { campaign } from "./election.ts";
-import { acquireLock } from "./lock.ts";
+import { campaign } from "../../commands/ctl/elect/election.ts";
+import { acquireLock } from "../../commands/ctl/lock/lock-recipe.ts";
 
 const JOINS = {
   lock: (client: Client, signal: AbortSignal) => acquireLock(client, 7n, Buffer.from("a"), signal),

@@ -47,5 +47,5 @@ export const changes = command({
 });
 
 async function run(call: Call): Promise<number> {
-  return (await import("../../cli/keys/show-changes.ts")).showChanges(call);
+  return (await import("./changes/show-changes.ts")).showChanges(call);
 }

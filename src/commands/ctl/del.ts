@@ -34,7 +34,7 @@ export const del = command({
 async function run(call: Call): Promise<number> {
   const { request, warning } = deletion(call);
   if (call.values.ownBool("dry-run")) {
-    return (await import("../../cli/keys/del-dry-run.ts")).delDryRun(call, request);
+    return (await import("./del/del-dry-run.ts")).delDryRun(call, request);
   }
   if (call.program.isExact !== true) refuseWideDeletion(call);
   if (warning !== "") {

@@ -75,7 +75,7 @@ async function run(call: Call): Promise<number> {
   const isArchived =
     values.changed("from") && (values.changed("until") || values.counter("to-rev") !== 0);
   const session = await openSession(call, { ignoresCurrentContext: isArchived });
-  const { diffSides } = await import("../../cli/keys/diff-sides.ts");
+  const { diffSides } = await import("./diff/diff-sides.ts");
   const sides = await diffSides(call, session, range);
   const records = await Records.open(call, session.format);
   const spell = await valueSpelling(values);

@@ -7,7 +7,6 @@ import { openSession, printAnswer, type Session, withClient } from "../../cli/co
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../cli/flags/flag.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
-import { campaign, observe, resign } from "../../cli/recipes/election.ts";
 import {
   type LeaseSession,
   openLeaseSession,
@@ -15,6 +14,7 @@ import {
 } from "../../cli/recipes/lease-session.ts";
 import { catchStopSignals, type StopSignals } from "../../cli/terminal/stop-signals.ts";
 import type { Client } from "../../client/index.ts";
+import { campaign, observe, resign } from "./elect/election.ts";
 
 export const elect = command({
   words: ["elect"],

@@ -66,7 +66,7 @@ async function run(call: Call): Promise<number> {
   const session = await openTimedSession(call, { valueOnly, ignoresCurrentContext: isStored });
   const options = { deadlineMs: session.deadlineMs, repeatable: true };
   const response = isStored
-    ? await (await import("../../cli/keys/stored-range.ts")).storedRange(call, session, request)
+    ? await (await import("./get/stored-range.ts")).storedRange(call, session, request)
     : await withClient(session.options, (client) =>
         values.bool("stream")
           ? rangeStream(client, request, options)
@@ -82,6 +82,6 @@ async function run(call: Call): Promise<number> {
   for (const part of rangeParts(response))
     printAnswer(terminal, session.format, session.printer.get, part);
   if (isInteractive(call) && !isStored && response.count === 0 && !request.rangeEnd?.length)
-    await (await import("../../cli/keys/prefix-hint.ts")).tellOfPrefix(call, session, request);
+    await (await import("./get/prefix-hint.ts")).tellOfPrefix(call, session, request);
   return ExitCode.success;
 }

@@ -18,9 +18,9 @@ import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { unlessStored, wantedKeys, withKeys } from "../../cli/keys/open-keys.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { isFormat } from "../../cli/print/printer.ts";
-import { FoundOutput } from "../../cli/search/found-output.ts";
-import { compilePatterns, withTimeLimit } from "../../cli/search/pattern.ts";
-import { type Found, type Query, searchPair } from "../../cli/search/search.ts";
+import { FoundOutput } from "./grep/found-output.ts";
+import { compilePatterns, withTimeLimit } from "./grep/pattern.ts";
+import { type Found, type Query, searchPair } from "./grep/search.ts";
 
 /** The exit codes of grep. */
 const EXIT_CODES = { found: 0, nothing: 1, trouble: 2 } as const;

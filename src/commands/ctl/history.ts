@@ -45,5 +45,5 @@ export const history = command({
 });
 
 async function run(call: Call): Promise<number> {
-  return (await import("../../cli/keys/list-history.ts")).listHistory(call);
+  return (await import("./history/list-history.ts")).listHistory(call);
 }

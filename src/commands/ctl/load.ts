@@ -10,11 +10,11 @@ import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-
 import { uintFlag } from "../../cli/flags/flag.ts";
 import { restoreFlags } from "../../cli/flags/key-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
-import { dumpLines, parseDumpLine } from "../../cli/keys/dump-lines.ts";
-import { Loader, type LoadOutcome } from "../../cli/keys/loader.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { ByteProgress } from "../../cli/util/byte-progress.ts";
 import { RpcError } from "../../client/index.ts";
+import { dumpLines, parseDumpLine } from "./load/dump-lines.ts";
+import { Loader, type LoadOutcome } from "./load/loader.ts";
 
 export const load = command({
   words: ["load"],

@@ -19,17 +19,12 @@ import {
   openLeaseSession,
   revokingIfStopped,
 } from "../../cli/recipes/lease-session.ts";
-import {
-  acquireLock,
-  type HeldLock,
-  LockSessionExpired,
-  releaseLock,
-} from "../../cli/recipes/lock.ts";
 import { runCommand } from "../../cli/run-command.ts";
 import { type LogFields, logLine } from "../../cli/terminal/log-line.ts";
 import { catchStopSignals, type StopSignals } from "../../cli/terminal/stop-signals.ts";
 import type { Client } from "../../client/index.ts";
 import { hasExpired } from "../../recovery/undo/restore-key.ts";
+import { acquireLock, type HeldLock, LockSessionExpired, releaseLock } from "./lock/lock-recipe.ts";
 
 export const lock = command({
   words: ["lock"],

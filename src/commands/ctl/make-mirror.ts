@@ -8,11 +8,11 @@ import type { FlagValues } from "../../cli/flags/flag.ts";
 import { boolFlag, int64Flag, textFlag, uintFlag } from "../../cli/flags/flag.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { historyOf } from "../../cli/keys/open-history.ts";
-import { Mirror } from "../../cli/recipes/mirror.ts";
 import { askPassword, passwordLogin } from "../../cli/terminal/password.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { Waiting } from "../../cli/terminal/waiting.ts";
 import type { ClientOptions } from "../../client/index.ts";
+import { Mirror } from "./make-mirror/mirror.ts";
 
 export const makeMirror = command({
   words: ["make-mirror"],

@@ -19,12 +19,12 @@ import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../cli/flags/flag.ts";
 import { parseFlags } from "../../cli/flags/flag-parser.ts";
 import { rejectExtraWords } from "../../cli/flags/ignored-input.ts";
-import { invalidInput, parseCompare } from "../../cli/flags/txn-syntax.ts";
 import { splitWords } from "../../cli/flags/words.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { helpText, usageText } from "../../cli/help/help.ts";
 import { LineReader, readRest } from "../../cli/terminal/line-reader.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { invalidInput, parseCompare } from "./txn/txn-syntax.ts";
 
 export const txn = command({
   words: ["txn"],

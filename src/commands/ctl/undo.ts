@@ -99,7 +99,7 @@ async function run(call: Call): Promise<number> {
     if (other !== undefined) throw badArguments(`--${other} cannot be combined with --${form}`);
     if (positional.length !== Number(values.bool("prefix")))
       throw badArguments(`--${form} takes an argument only with --prefix, which then needs one`);
-    return (await import("../../cli/keys/undo-change.ts")).undoChange(call, word ?? "");
+    return (await import("./undo/undo-change.ts")).undoChange(call, word ?? "");
   }
   if (word === undefined || positional.length > 1) {
     throw badArguments(
@@ -107,7 +107,7 @@ async function run(call: Call): Promise<number> {
     );
   }
   if (values.bool("prefix")) {
-    const { undoPrefix } = await import("../../cli/keys/undo-prefix.ts");
+    const { undoPrefix } = await import("./undo/undo-prefix.ts");
     return undoPrefix(call, word);
   }
   for (const [form, names] of Object.entries(FORM_FLAGS)) {
@@ -137,7 +137,7 @@ async function undoKey(call: Call, word: string): Promise<number> {
         const text = error instanceof NotInHistory ? error.message : rpcErrors.compacted.message;
         if (archive === undefined)
           throw new CommandFailure(ExitCode.error, `${text}; --from reads an archive`);
-        const { archivedVersion } = await import("../../cli/keys/archived-version.ts");
+        const { archivedVersion } = await import("./undo/archived-version.ts");
         return archivedVersion(call, session, key, now.kv, revision);
       },
     );

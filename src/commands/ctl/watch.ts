@@ -2,15 +2,15 @@
 
 import { type Call, command } from "../../cli/command.ts";
 import { openSession, withClient } from "../../cli/connect.ts";
-import { watchInteractively } from "../../cli/ctl/watch-interactive.ts";
-import { WatchOutput } from "../../cli/ctl/watch-output.ts";
-import { WANTS_LEADER, watchRequest } from "../../cli/ctl/watch-request.ts";
 import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag } from "../../cli/flags/flag.ts";
 import { decodeFlag } from "../../cli/flags/key-flags.ts";
-import { environmentRange, watchWords } from "../../cli/flags/watch-words.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { WatchStream } from "../../client/index.ts";
+import { watchInteractively } from "./watch/watch-interactive.ts";
+import { WatchOutput } from "./watch/watch-output.ts";
+import { WANTS_LEADER, watchRequest } from "./watch/watch-request.ts";
+import { environmentRange, watchWords } from "./watch/watch-words.ts";
 
 export const watch = command({
   words: ["watch"],
@@ -48,7 +48,7 @@ async function run(call: Call): Promise<number> {
   );
   let session = await openSession(call, { claimed: [KEY_VARIABLE, RANGE_END_VARIABLE] });
   if (values.ownBool("timestamps")) {
-    const { withTimestamps } = await import("../../cli/print/timestamps.ts");
+    const { withTimestamps } = await import("./watch/timestamps.ts");
     session = { ...session, printer: withTimestamps(session.format, session.printer) };
   }
   if (values.bool("interactive")) return watchInteractively(call, session, range);

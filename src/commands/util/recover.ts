@@ -11,16 +11,7 @@ import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-
 import { boolFlag, textFlag } from "../../cli/flags/flag.ts";
 import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { longWork } from "../../cli/util/long-work.ts";
-import { type PeerCredentials, probePeer } from "../../cli/util/peer-probe.ts";
 import { reading } from "../../cli/util/reading.ts";
-import {
-  droppedWrites,
-  inexactKeys,
-  lossText,
-  memberName,
-  nextSteps,
-  remainsText,
-} from "../../cli/util/recovery-text.ts";
 import { memberPasses } from "../../cli/util/wal-location.ts";
 import type { RestoreNote } from "../../offline/build/restore-build.ts";
 import { chooseRecovery, type Recovery, votersOf } from "../../offline/recover/choose-recovery.ts";
@@ -28,6 +19,15 @@ import { inspectDataDir, type Remains } from "../../offline/recover/inspect-data
 import { type RecoverRequest, recover } from "../../offline/recover/recover.ts";
 import type { Salvaged } from "../../offline/salvage/salvage-store.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
+import { type PeerCredentials, probePeer } from "./recover/peer-probe.ts";
+import {
+  droppedWrites,
+  inexactKeys,
+  lossText,
+  memberName,
+  nextSteps,
+  remainsText,
+} from "./recover/recovery-text.ts";
 
 const ANSWER_MS_MAX = 2000;
 

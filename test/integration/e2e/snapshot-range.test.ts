@@ -11,7 +11,7 @@ import {
   RangeResponse,
 } from "../../../src/api/gen/etcdserverpb.ts";
 import { withSnapshot } from "../../../src/cli/keys/snapshot-source.ts";
-import { rangeOf } from "../../../src/cli/keys/stored-range.ts";
+import { rangeOf } from "../../../src/commands/ctl/get/stored-range.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";

@@ -12,11 +12,11 @@ import {
   MaintenanceService,
 } from "../../../src/api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../../src/api/rpc-errors.ts";
-import { pickSnapshotSource } from "../../../src/cli/ctl/snapshot-source.ts";
 import { diagnose } from "../../../src/cli/failures/diagnosis.ts";
 import { inCompatMode, ownProgram } from "../../../src/cli/own-program.ts";
 import { runProgram } from "../../../src/cli/program.ts";
 import { ctlProgram } from "../../../src/commands/ctl/index.ts";
+import { pickSnapshotSource } from "../../../src/commands/ctl/snapshot/snapshot-source.ts";
 import { utilProgram } from "../../../src/commands/util/index.ts";
 import { freePort } from "../../support/harness/free-port.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";

@@ -6,7 +6,7 @@ import { buffer } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import { Etcd3 } from "etcd3";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { acquireLock, releaseLock } from "../../../src/cli/recipes/lock.ts";
+import { acquireLock, releaseLock } from "../../../src/commands/ctl/lock/lock-recipe.ts";
 import {
   ClosedError,
   CompactedError,

@@ -3,7 +3,7 @@
 // What `util recover --salvage` does and prints, in the campaign's process. A new process and its thread
 // would take half of a case's CPU time.
 
-import { lossText } from "../../../src/cli/util/recovery-text.ts";
+import { lossText } from "../../../src/commands/util/recover/recovery-text.ts";
 import { buildRestored, type RestoreNote } from "../../../src/offline/build/restore-build.ts";
 import { chooseRecovery } from "../../../src/offline/recover/choose-recovery.ts";
 import { inspectDataDir } from "../../../src/offline/recover/inspect-data-dir.ts";

@@ -7,8 +7,8 @@ import {
   MaintenanceService,
 } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { listAlarms, printAlarms } from "../../../cli/ctl/alarm.ts";
 import type { CallOptions, Client, Repeatable } from "../../../client/index.ts";
+import { listAlarms, printAlarms } from "./alarm-call.ts";
 
 export const alarmDisarm = command({
   words: ["alarm", "disarm"],

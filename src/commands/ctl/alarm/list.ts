@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../../cli/command.ts";
-import { listAlarms, printAlarms } from "../../../cli/ctl/alarm.ts";
+import { listAlarms, printAlarms } from "./alarm-call.ts";
 
 export const alarmList = command({
   words: ["alarm", "list"],

@@ -3,8 +3,8 @@
 import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { openTimedSession, withClient } from "../../../cli/connect.ts";
-import { refuseArguments } from "../../../cli/ctl/auth.ts";
 import { ExitCode } from "../../../cli/failures/exit-code.ts";
+import { refuseArguments } from "./auth-arguments.ts";
 
 export const authDisable = command({
   words: ["auth", "disable"],

@@ -4,9 +4,9 @@ import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../../api/rpc-errors.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { openTimedSession, withClient } from "../../../cli/connect.ts";
-import { refuseArguments } from "../../../cli/ctl/auth.ts";
 import { ExitCode } from "../../../cli/failures/exit-code.ts";
 import { type Client, RpcError } from "../../../client/index.ts";
+import { refuseArguments } from "./auth-arguments.ts";
 
 export const authEnable = command({
   words: ["auth", "enable"],

@@ -2,6 +2,10 @@
 
 import { type Call, command } from "../../../cli/command.ts";
 import { openSession, type Session } from "../../../cli/connect.ts";
+import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
+import type { Client } from "../../../client/index.ts";
+import { checkFlags } from "./check-flags.ts";
 import {
   compactTo,
   defragmentAll,
@@ -12,14 +16,10 @@ import {
   randomPuts,
   requireNoKeys,
   withClients,
-} from "../../../cli/ctl/check-load.ts";
-import { RESIDENT_MEMORY, residentMemory } from "../../../cli/ctl/resident-memory.ts";
-import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
-import { checkFlags } from "../../../cli/flags/check-flags.ts";
-import { CountedPace, PutLoad } from "../../../cli/put-load.ts";
-import { ProgressBar } from "../../../cli/terminal/progress-bar.ts";
-import type { Terminal } from "../../../cli/terminal/terminal.ts";
-import type { Client } from "../../../client/index.ts";
+} from "./check-load.ts";
+import { ProgressBar } from "./progress-bar.ts";
+import { CountedPace, PutLoad } from "./put-load.ts";
+import { RESIDENT_MEMORY, residentMemory } from "./resident-memory.ts";
 
 export const checkDatascale = command({
   words: ["check", "datascale"],

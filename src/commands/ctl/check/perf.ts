@@ -2,6 +2,10 @@
 
 import { type Call, command } from "../../../cli/command.ts";
 import { openSession } from "../../../cli/connect.ts";
+import { ExitCode } from "../../../cli/failures/exit-code.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
+import { type Client, RpcError } from "../../../client/index.ts";
+import { checkFlags } from "./check-flags.ts";
 import {
   cleanUpDeadline,
   compactTo,
@@ -12,14 +16,10 @@ import {
   randomPuts,
   requireNoKeys,
   withClients,
-} from "../../../cli/ctl/check-load.ts";
-import { perfVerdict } from "../../../cli/ctl/check-perf.ts";
-import { ExitCode } from "../../../cli/failures/exit-code.ts";
-import { checkFlags } from "../../../cli/flags/check-flags.ts";
-import { type LoadReport, PutLoad, SteadyPace } from "../../../cli/put-load.ts";
-import { ProgressBar } from "../../../cli/terminal/progress-bar.ts";
-import type { Terminal } from "../../../cli/terminal/terminal.ts";
-import { type Client, RpcError } from "../../../client/index.ts";
+} from "./check-load.ts";
+import { perfVerdict } from "./check-perf.ts";
+import { ProgressBar } from "./progress-bar.ts";
+import { type LoadReport, PutLoad, SteadyPace } from "./put-load.ts";
 
 export const checkPerf = command({
   words: ["check", "perf"],

@@ -13,9 +13,7 @@ import {
   connectionVariables,
   withoutConnection,
 } from "../../../cli/contexts/connection-source.ts";
-import { fieldText, oneName, shownContext } from "../../../cli/contexts/context-call.ts";
 import { ContextStore } from "../../../cli/contexts/context-store.ts";
-import { platformSettings } from "../../../cli/contexts/platform-settings.ts";
 import { endpointProblem } from "../../../cli/failures/endpoint-problem.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import {
@@ -31,6 +29,8 @@ import { variableName } from "../../../cli/flags/environment.ts";
 import { boolFlag, textFlag } from "../../../cli/flags/flag.ts";
 import { Records } from "../../../cli/keys/records.ts";
 import { Client, type ClientOptions, RpcError } from "../../../client/index.ts";
+import { fieldText, oneName, shownContext } from "./context-call.ts";
+import { platformSettings } from "./platform-settings.ts";
 
 export const contextAdd = command({
   words: ["context", "add"],

@@ -2,8 +2,8 @@
 
 import { errorText } from "../../../base/error-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { fieldText, shownContext, withRecords } from "../../../cli/contexts/context-call.ts";
 import { ContextStore } from "../../../cli/contexts/context-store.ts";
+import { fieldText, shownContext, withRecords } from "./context-call.ts";
 
 export const contextList = command({
   words: ["context", "list"],

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../../cli/command.ts";
-import { contextArgument, oneName, withRecords } from "../../../cli/contexts/context-call.ts";
 import { ContextStore } from "../../../cli/contexts/context-store.ts";
+import { contextArgument, oneName, withRecords } from "./context-call.ts";
 
 export const contextRemove = command({
   words: ["context", "remove"],

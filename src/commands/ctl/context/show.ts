@@ -1,15 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../../cli/command.ts";
-import {
-  contextArgument,
-  fieldText,
-  oneName,
-  shownContext,
-  withRecords,
-} from "../../../cli/contexts/context-call.ts";
 import { ContextStore } from "../../../cli/contexts/context-store.ts";
 import { badArguments } from "../../../cli/failures/exit-code.ts";
+import { contextArgument, fieldText, oneName, shownContext, withRecords } from "./context-call.ts";
 
 export const contextShow = command({
   words: ["context", "show"],

@@ -2,11 +2,11 @@
 
 import { type Call, command } from "../../../cli/command.ts";
 import { connectionVariables } from "../../../cli/contexts/connection-source.ts";
-import { contextArgument, oneName, withRecords } from "../../../cli/contexts/context-call.ts";
 import { ContextStore } from "../../../cli/contexts/context-store.ts";
 import { forceFlag } from "../../../cli/failures/command-reporter.ts";
 import { badArguments } from "../../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../../cli/flags/flag.ts";
+import { contextArgument, oneName, withRecords } from "./context-call.ts";
 
 export const contextUse = command({
   words: ["context", "use"],

@@ -2,7 +2,7 @@
 
 import { DowngradeRequest_DowngradeAction as DowngradeAction } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { downgrade } from "../../../cli/ctl/downgrade.ts";
+import { downgrade } from "./downgrade-call.ts";
 
 export const downgradeCancel = command({
   words: ["downgrade", "cancel"],

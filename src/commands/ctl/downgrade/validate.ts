@@ -2,7 +2,7 @@
 
 import { DowngradeRequest_DowngradeAction as DowngradeAction } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { downgrade, target } from "../../../cli/ctl/downgrade.ts";
+import { downgrade, target } from "./downgrade-call.ts";
 
 export const downgradeValidate = command({
   words: ["downgrade", "validate"],

@@ -4,8 +4,8 @@ import { LeaseService } from "../../../api/gen/etcdserverpb.ts";
 import { parseGoInt64 } from "../../../base/go-number.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { openTimedSession, printAnswer, withClient } from "../../../cli/connect.ts";
-import { orFail } from "../../../cli/ctl/lease-arguments.ts";
 import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
+import { orFail } from "./lease-arguments.ts";
 
 export const leaseGrant = command({
   words: ["lease", "grant"],

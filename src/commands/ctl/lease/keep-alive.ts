@@ -5,10 +5,10 @@ import { rpcErrors } from "../../../api/rpc-errors.ts";
 import { leaseHex } from "../../../base/lease-hex.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { openSession, printAnswer, withClient } from "../../../cli/connect.ts";
-import { leaseArgument, orFail } from "../../../cli/ctl/lease-arguments.ts";
 import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../../cli/flags/flag.ts";
 import { keepAliveOnce, leaseKeepAlives } from "../../../client/index.ts";
+import { leaseArgument, orFail } from "./lease-arguments.ts";
 
 export const leaseKeepAlive = command({
   words: ["lease", "keep-alive"],

@@ -3,8 +3,8 @@
 import { LeaseService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { openSession, printAnswer, withClient } from "../../../cli/connect.ts";
-import { orFail } from "../../../cli/ctl/lease-arguments.ts";
 import { ExitCode } from "../../../cli/failures/exit-code.ts";
+import { orFail } from "./lease-arguments.ts";
 
 export const leaseList = command({
   words: ["lease", "list"],

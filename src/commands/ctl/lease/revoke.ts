@@ -3,8 +3,8 @@
 import { LeaseService, type ResponseHeader } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { openTimedSession, printAnswer, withClient } from "../../../cli/connect.ts";
-import { leaseArgument, orFail } from "../../../cli/ctl/lease-arguments.ts";
 import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
+import { leaseArgument, orFail } from "./lease-arguments.ts";
 
 export const leaseRevoke = command({
   words: ["lease", "revoke"],

@@ -3,9 +3,9 @@
 import { LeaseService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { openSession, printAnswer, withClient } from "../../../cli/connect.ts";
-import { leaseArgument, orFail } from "../../../cli/ctl/lease-arguments.ts";
 import { ExitCode } from "../../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../../cli/flags/flag.ts";
+import { leaseArgument, orFail } from "./lease-arguments.ts";
 
 export const leaseTimeToLive = command({
   words: ["lease", "timetolive"],

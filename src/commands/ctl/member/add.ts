@@ -4,11 +4,11 @@ import { ClusterService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { openTimedSession, printAnswer, withClient } from "../../../cli/connect.ts";
 import { checkedUrls, givenUrls } from "../../../cli/ctl/member-arguments.ts";
-import { changeMembers } from "../../../cli/ctl/refused-change.ts";
 import { startCommand, startSettings } from "../../../cli/ctl/start-command.ts";
 import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { boolFlag, textFlag } from "../../../cli/flags/flag.ts";
 import { isInteractive } from "../../../cli/terminal/interactive.ts";
+import { changeMembers } from "./refused-change.ts";
 
 export const memberAdd = command({
   words: ["member", "add"],

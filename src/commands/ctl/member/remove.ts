@@ -3,7 +3,7 @@
 import { ClusterService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { changeMember, memberWord } from "../../../cli/ctl/named-member.ts";
-import { changeMembers } from "../../../cli/ctl/refused-change.ts";
+import { changeMembers } from "./refused-change.ts";
 
 export const memberRemove = command({
   words: ["member", "remove"],

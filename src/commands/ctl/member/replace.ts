@@ -6,14 +6,14 @@ import { type Call, command } from "../../../cli/command.ts";
 import { durationMs, openSession, withClient } from "../../../cli/connect.ts";
 import { checkedUrls, givenUrls } from "../../../cli/ctl/member-arguments.ts";
 import { memberIdOf, memberWord } from "../../../cli/ctl/named-member.ts";
-import { dropNote, isRemovalNoted, noteRemoval } from "../../../cli/ctl/removal-note.ts";
-import { nextStep, refusalOf, type Situation, type Step } from "../../../cli/ctl/replace-steps.ts";
 import { startCommand, startSettings } from "../../../cli/ctl/start-command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { durationFlag, textFlag } from "../../../cli/flags/flag.ts";
 import { isInteractive } from "../../../cli/terminal/interactive.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { Client, type ClientOptions } from "../../../client/index.ts";
+import { dropNote, isRemovalNoted, noteRemoval } from "./removal-note.ts";
+import { nextStep, refusalOf, type Situation, type Step } from "./replace-steps.ts";
 
 const HOUR = 3_600_000_000_000n;
 

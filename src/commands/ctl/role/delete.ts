@@ -3,7 +3,7 @@
 import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { changeAuth, exactWords } from "../../../cli/ctl/auth-change.ts";
-import { NEEDS_NAME } from "../../../cli/ctl/role.ts";
+import { NEEDS_NAME } from "./role-arguments.ts";
 
 export const roleDelete = command({
   words: ["role", "delete"],

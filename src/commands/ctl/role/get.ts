@@ -4,8 +4,8 @@ import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { openSession, printAnswer, withClient } from "../../../cli/connect.ts";
 import { exactWords } from "../../../cli/ctl/auth-change.ts";
-import { NEEDS_NAME } from "../../../cli/ctl/role.ts";
 import { ExitCode } from "../../../cli/failures/exit-code.ts";
+import { NEEDS_NAME } from "./role-arguments.ts";
 
 export const roleGet = command({
   words: ["role", "get"],

@@ -4,10 +4,10 @@ import { Permission_Type } from "../../../api/gen/authpb.ts";
 import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { changeAuth } from "../../../cli/ctl/auth-change.ts";
-import { permittedKeys } from "../../../cli/ctl/role.ts";
 import { badArguments } from "../../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../../cli/flags/flag.ts";
 import { rejectExtraWords } from "../../../cli/flags/ignored-input.ts";
+import { permittedKeys } from "./role-arguments.ts";
 
 export const roleGrantPermission = command({
   words: ["role", "grant-permission"],

@@ -4,11 +4,11 @@ import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { encodeText } from "../../../base/byte-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { changeAuth } from "../../../cli/ctl/auth-change.ts";
-import { permittedKeys } from "../../../cli/ctl/role.ts";
 import { badArguments } from "../../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../../cli/flags/flag.ts";
 import { rejectExtraWords } from "../../../cli/flags/ignored-input.ts";
 import { revokedRange } from "../../../cli/print/permissions.ts";
+import { permittedKeys } from "./role-arguments.ts";
 
 export const roleRevokePermission = command({
   words: ["role", "revoke-permission"],

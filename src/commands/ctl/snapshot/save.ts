@@ -5,8 +5,6 @@ import { formatGoDuration } from "../../../base/go-duration.ts";
 import { siBytes } from "../../../base/si-bytes.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { commandDeadline, openSession, withClient } from "../../../cli/connect.ts";
-import { PartFile } from "../../../cli/ctl/part-file.ts";
-import { pickSnapshotSource } from "../../../cli/ctl/snapshot-source.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../../cli/flags/flag.ts";
 import { rejectDash } from "../../../cli/flags/ignored-input.ts";
@@ -23,6 +21,8 @@ import {
   snapshotStream,
   statusText,
 } from "../../../client/index.ts";
+import { PartFile } from "./part-file.ts";
+import { pickSnapshotSource } from "./snapshot-source.ts";
 
 export const snapshotSave = command({
   words: ["snapshot", "save"],

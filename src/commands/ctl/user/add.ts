@@ -3,9 +3,9 @@
 import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { changeAuth, exactWords } from "../../../cli/ctl/auth-change.ts";
-import { NEEDS_NAME, typedPassword } from "../../../cli/ctl/user.ts";
 import { badArguments } from "../../../cli/failures/exit-code.ts";
 import { boolFlag, textFlag } from "../../../cli/flags/flag.ts";
+import { NEEDS_NAME, typedPassword } from "./user-arguments.ts";
 
 export const userAdd = command({
   words: ["user", "add"],

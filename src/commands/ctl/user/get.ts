@@ -4,9 +4,9 @@ import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { openSession, printAnswer, withClient } from "../../../cli/connect.ts";
 import { exactWords } from "../../../cli/ctl/auth-change.ts";
-import { NEEDS_NAME } from "../../../cli/ctl/user.ts";
 import { ExitCode } from "../../../cli/failures/exit-code.ts";
 import { boolFlag } from "../../../cli/flags/flag.ts";
+import { NEEDS_NAME } from "./user-arguments.ts";
 
 export const userGet = command({
   words: ["user", "get"],

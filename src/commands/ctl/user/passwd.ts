@@ -3,8 +3,8 @@
 import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { changeAuth, exactWords } from "../../../cli/ctl/auth-change.ts";
-import { NEEDS_NAME, typedPassword } from "../../../cli/ctl/user.ts";
 import { boolFlag } from "../../../cli/flags/flag.ts";
+import { NEEDS_NAME, typedPassword } from "./user-arguments.ts";
 
 export const userPasswd = command({
   words: ["user", "passwd"],

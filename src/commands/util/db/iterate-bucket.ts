@@ -3,10 +3,10 @@
 import { type Call, command } from "../../../cli/command.ts";
 import { UsageFailure } from "../../../cli/failures/usage-failure.ts";
 import { boolFlag, int64Flag } from "../../../cli/flags/flag.ts";
-import { decodedRow, plainRow } from "../../../cli/util/bucket-texts.ts";
 import { inCompatMode } from "../../../cli/util/database.ts";
-import { printLines } from "../../../cli/util/db.ts";
 import { eachRow } from "../../../offline/index.ts";
+import { decodedRow, plainRow } from "./bucket-texts.ts";
+import { printLines } from "./buckets.ts";
 
 export const dbIterateBucket = command({
   words: ["db", "iterate-bucket"],

@@ -3,8 +3,8 @@
 import { type Call, command } from "../../../cli/command.ts";
 import { ExitCode } from "../../../cli/failures/exit-code.ts";
 import { inCompatMode } from "../../../cli/util/database.ts";
-import { withBuckets } from "../../../cli/util/db.ts";
 import { listBuckets } from "../../../offline/index.ts";
+import { withBuckets } from "./buckets.ts";
 
 export const dbListBucket = command({
   words: ["db", "list-bucket"],

@@ -3,10 +3,10 @@
 import { parseGoInt64 } from "../../../base/go-number.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
-import { decodedRow } from "../../../cli/util/bucket-texts.ts";
 import { inCompatMode } from "../../../cli/util/database.ts";
-import { printLines } from "../../../cli/util/db.ts";
 import { scanRows } from "../../../offline/index.ts";
+import { decodedRow } from "./bucket-texts.ts";
+import { printLines } from "./buckets.ts";
 
 export const dbScanKeys = command({
   words: ["db", "scan-keys"],

@@ -6,12 +6,12 @@ import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { outputFormat } from "../../../cli/flags/output-format.ts";
 import { drawTable } from "../../../cli/print/table.ts";
-import { ageText, utcText } from "../../../cli/util/backup-text.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 import { type BackupInfo, isTruncated } from "../../../recovery/read/backups.ts";
 import { type Catalog, readCatalog } from "../../../recovery/read/catalog.ts";
 import { type Coverage, coverageOf } from "../../../recovery/read/recorded.ts";
 import { pointText } from "../../../recovery/read/target.ts";
+import { ageText, utcText } from "./backup-text.ts";
 
 const TITLES = [
   "file",

@@ -18,12 +18,6 @@ import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { type ChosenBackup, chosenBackup } from "../../../cli/util/chosen-backup.ts";
 import { type ConsoleFields, logRescued, logToConsole } from "../../../cli/util/console-log.ts";
 import { longWork } from "../../../cli/util/long-work.ts";
-import {
-  bumpFor,
-  replayReport,
-  type SourceReport,
-  sourceReport,
-} from "../../../cli/util/restore-source.ts";
 import type { RestoreNote } from "../../../offline/build/restore-build.ts";
 import {
   bumpAbove,
@@ -38,6 +32,7 @@ import { createHostLookup } from "../../../platform/host-lookup.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 import { readIdentities } from "../../../recovery/read/identities.ts";
 import { type Target, targetText } from "../../../recovery/read/target.ts";
+import { bumpFor, replayReport, type SourceReport, sourceReport } from "./restore-source.ts";
 
 const MAP_BYTES = 10_737_418_240n;
 

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { binaryString, bytesOf } from "../../../base/binary-string.ts";
+import { encodeText } from "../../../base/byte-text.ts";
+import { counted } from "../../../base/counted.ts";
+import type { KeyRange } from "../../../base/key-range.ts";
+import { localTime } from "../../../base/local-time.ts";
+import { OperatingError } from "../../../base/operating-error.ts";
+import { printable } from "../../../base/terminal-text.ts";
+import type { Call } from "../../../cli/command.ts";
+import { openSession, type Session } from "../../../cli/connect.ts";
+import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
+import { periodEnd, periodStart } from "../../../cli/flags/recovery-flags.ts";
+import { archivedWrites, readableRange, withWrites } from "../../../cli/keys/open-writes.ts";
+import { Records } from "../../../cli/keys/records.ts";
+import { commandFor } from "../../../cli/keys/undo-query.ts";
+import { differenceText } from "../../../cli/values/difference-text.ts";
+import { type Change, parseChangeId, verbOf } from "../../../recovery/changes/change.ts";
+import { findChange } from "../../../recovery/changes/find-change.ts";
+import { type ChangeList, listChanges } from "../../../recovery/changes/list-changes.ts";
+import type { WriteSources } from "../../../recovery/changes/read-writes.ts";
+import { whatOf, whereOf } from "../../../recovery/changes/summary.ts";
+
+const FILTERS = ["since", "until", "namespace", "by", "all", "limit"];
+const TITLES = ["CHANGE", "TIME", "BY", "WHERE", "WHAT"];
+/** Longer cells do not widen their column. */
+const COLUMN_MAX = 28;
+
+/** `changes`: the changes of a period, newest first, or the objects and differences of one. */
+export async function showChanges(call: Call): Promise<number> {
+  const { values, positional } = call;
+  const [word, stray] = positional;
+  const id = word === undefined ? undefined : parseChangeId(word);
+  if (stray !== undefined || (word !== undefined && id === undefined))
+    throw badArguments("changes takes at most one ID, such as 5120-5127; --prefix takes a prefix");
+  const filter = FILTERS.find((name) => id !== undefined && values.changed(name));
+  if (filter !== undefined) throw badArguments(`--${filter} cannot be combined with an ID`);
+  const session = await openSession(call, {
+    ignoresCurrentContext: values.bool("archive-only") && values.changed("from"),
+  });
+  const records = await Records.open(call, session.format);
+  const show = async (sources: WriteSources): Promise<void> => {
+    const range = await readableRange(sources, values.text("prefix"));
+    if (id === undefined) await showList(call, session, records, sources, range);
+    else showOne(call, session, records, await findChange(sources, range, id));
+  };
+  try {
+    await (values.bool("archive-only")
+      ? show(await archivedWrites(call))
+      : withWrites(call, session, show));
+  } finally {
+    records.flush();
+  }
+  return ExitCode.success;
+}
+
+async function showList(
+  call: Call,
+  session: Session,
+  records: Records,
+  sources: WriteSources,
+  range: KeyRange,
+) {
+  const { values, reporter } = call;
+  const since = periodStart(values.text("since"));
+  if (since.kind === "revision") await requireReached(sources, range, since.revision);
+  const until = periodEnd(values.text("until"), since, "since") ?? { kind: "latest" };
+  const listsAll = values.bool("all") || values.changed("by");
+  const isWanted = filterOf(call);
+  const list = await listChanges(sources, { range, since, until, listsAll, isWanted });
+  const limit = values.counter("limit") || Infinity;
+  const lines = list.lines.slice(0, limit);
+  const rows = lines.map((line) =>
+    "text" in line ? ["--", timeText(line.unixMs, true), line.text] : cellsOf(line),
+  );
+  const widths = TITLES.map((_, at) =>
+    [TITLES, ...rows].reduce(
+      (most, row) =>
+        Math.max(most, Math.min(at < row.length - 1 ? (row[at]?.length ?? 0) : 0, COLUMN_MAX)),
+      0,
+    ),
+  );
+  const text = (row: readonly string[]): string =>
+    `${row.map((cell, at) => (at < row.length - 1 ? cell.padEnd(widths[at] ?? 0) : cell)).join("  ")}\n`;
+  records.tell([lines.length > 0 ? text(TITLES) : "No changes.\n"]);
+  for (const [at, line] of lines.entries())
+    records.write(
+      () => ("text" in line ? { break: line.text, time: isoTime(line.unixMs) } : membersOf(line)),
+      () => [text(rows[at] ?? [])],
+    );
+  records.tell([hiddenText(list, list.lines.length - lines.length)]);
+  if (lines.length > 0) records.tell([`To revert: ${undoCommand(call, session, "CHANGE")}\n`]);
+  if (list.beginsAfter === undefined) return;
+  const begin = `the history begins after revision ${list.beginsAfter}${sources.listed ? "" : "; --from reads an archive"}`;
+  if (values.changed("since")) reporter.lack(begin);
+  else records.tell([`Earlier changes are unknown: ${begin}.\n`]);
+}
+
+/** An earlier timeline can have higher revisions than the cluster. */
+async function requireReached({ listed, cluster }: WriteSources, { key }: KeyRange, since: number) {
+  const archived = listed?.all.highestRevision ?? 0;
+  if (since <= archived) return;
+  if (cluster === undefined)
+    throw new OperatingError(
+      `--since ${since} is after the archive's last revision, ${archived}; omit --archive-only to read the cluster`,
+    );
+  await cluster.history.requireReached(key, since);
+}
+
+function filterOf({ values }: Call): (change: Change) => boolean {
+  const [namespaces, authors] = [values.list("namespace"), values.list("by")];
+  const prefix = binaryString(encodeText(values.text("prefix")));
+  const keepsRoutine = values.bool("all");
+  return ({ places, author, touches, isOfKubernetes, isRoutine }) =>
+    (keepsRoutine || !isRoutine) &&
+    (namespaces.length === 0 || (isOfKubernetes && namespaces.some((name) => places.has(name)))) &&
+    (authors.length === 0 ||
+      authors.some((name) => author.replace(/^\(/, "").startsWith(name.replace(/^\(/, "")))) &&
+    (prefix === "" || [...touches.keys()].some((name) => name.startsWith(prefix)));
+}
+
+function hiddenText({ routine, programs, dropped }: ChangeList, older: number): string {
+  const parts = [
+    older + dropped > 0 && `${counted(older + dropped, "older change")} (--limit)`,
+    ...[...programs].map(
+      ([author, count]) => `${counted(count, "change")} by ${printable(author)} (--by)`,
+    ),
+    routine > 0 && `${counted(routine, "routine write")} (--all)`,
+  ].filter((part) => part !== false);
+  return parts.length === 0 ? "" : `Not shown: ${parts.join(", ")}.\n`;
+}
+
+function showOne(call: Call, session: Session, records: Records, change: Change): void {
+  records.tell([`${cellsOf(change).join("  ")}\n\n`]);
+  for (const [name, touch] of [...change.touches].sort(([a], [b]) => (a < b ? -1 : 1))) {
+    const [key, action, { isCascade, fields, before, after }] = [
+      bytesOf(name),
+      verbOf(touch),
+      touch,
+    ];
+    if (action === undefined) continue;
+    records.write(
+      () => ({ change: change.id, key, action, by_controller: isCascade, fields }),
+      () => [
+        action.padEnd(9),
+        key,
+        isCascade ? " (by a controller)\n" : "\n",
+        isCascade ? "" : differenceText(call, { key, before: before?.value, after: after?.value }),
+      ],
+    );
+  }
+  records.tell([`\nTo revert: ${undoCommand(call, session, change.id)}\n`]);
+}
+
+function undoCommand(call: Call, session: Session, id: string): string {
+  const prefix = call.values.text("prefix");
+  return commandFor(
+    { call, session },
+    `undo --change ${id}`,
+    prefix === "" ? [] : ["--prefix"],
+    prefix || undefined,
+  );
+}
+
+function cellsOf(change: Change): string[] {
+  const { id, unixMs, isTimeExact, author } = change;
+  return [id, timeText(unixMs, isTimeExact), author || "-", whereOf(change), whatOf(change)].map(
+    printable,
+  );
+}
+
+function membersOf(change: Change) {
+  const { id, first, last, unixMs, isTimeExact, author, touches } = change;
+  return {
+    change: id,
+    time: isoTime(unixMs),
+    time_is_estimated: unixMs > 0 && !isTimeExact ? true : undefined,
+    by: author || undefined,
+    where: whereOf(change),
+    what: whatOf(change),
+    first_revision: first,
+    last_revision: last,
+    keys: touches.size,
+  };
+}
+
+const isoTime = (unixMs: number) => (unixMs === 0 ? undefined : new Date(unixMs).toISOString());
+
+/** With its day, unless that is today. */
+function timeText(unixMs: number, isExact: boolean): string {
+  if (unixMs === 0) return "-";
+  const [day, time] = localTime(unixMs).split("T");
+  return `${isExact ? "" : "~"}${localTime(Date.now()).startsWith(`${day}`) ? time : `${day} ${time}`}`;
+}
