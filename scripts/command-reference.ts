@@ -11,7 +11,7 @@ import {
 import { ownProgram } from "../src/cli/own-program.ts";
 import { backup, backupProgram } from "../src/commands/backup/command.ts";
 import { ctlProgram } from "../src/commands/ctl/index.ts";
-import { devHelp } from "../src/commands/dev/help.ts";
+import { devHelp } from "../src/commands/dev/run.ts";
 import { initHelp } from "../src/commands/init/help.ts";
 import { observe, observeProgram } from "../src/commands/observe/command.ts";
 import { gateway } from "../src/commands/server/gateway.ts";

@@ -2,8 +2,8 @@
 
 import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { leaveRemovedDirectory } from "./base/working-directory.ts";
-import { closeNames } from "./cli/command-tree.ts";
-import { movedSnapshotCommand } from "./cli/ctl/moved-commands.ts";
+import type { Program } from "./cli/command.ts";
+import { allFlags, closeNames, findCommand, firstWord } from "./cli/command-tree.ts";
 import type { Flags } from "./cli/flags/flag.ts";
 import { rawArguments } from "./cli/flags/raw-arguments.ts";
 import { inCompatMode, ownProgram } from "./cli/own-program.ts";
@@ -173,4 +173,12 @@ async function runUtil(
   const globalFlags = { ...unusedFlags, ...program.globalFlags };
   const isStandIn = unusedFlags !== undefined;
   return runProgram({ ...program, globalFlags, isStandIn }, rawArguments(words), surroundings);
+}
+
+/** The subcommand, if the words name one of the two that etcd 3.6 moved from etcdctl to etcdutl. */
+function movedSnapshotCommand(ctl: Program, words: readonly string[]): string | undefined {
+  const { command, rest } = findCommand(ctl, words);
+  if (command?.words.join(" ") !== "snapshot") return undefined;
+  const word = rest[firstWord(rest, allFlags(ctl, command)) ?? -1];
+  return word === "status" || word === "restore" ? word : undefined;
 }

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { writeFile } from "node:fs/promises";
+import { binaryString } from "../base/binary-string.ts";
+import { FOLDER_LEVELS, folderLength } from "../base/folder-sizes.ts";
+import type { KeyRange } from "../base/key-range.ts";
 import { prefixRange } from "../base/key-range.ts";
+import { LargestSums } from "../base/largest-sums.ts";
+import { escapeForTerminal } from "../base/terminal-text.ts";
 import { type Call, command } from "../cli/command.ts";
 import { openSession, type Session } from "../cli/connect.ts";
 import { inContext } from "../cli/contexts/suggested-commands.ts";
@@ -13,7 +18,11 @@ import { CtlGroup } from "../cli/help/command-groups.ts";
 import { withKeys } from "../cli/keys/open-keys.ts";
 import { failureText } from "../client/failure-text.ts";
 import type { Facts, Status } from "../doctor/index.ts";
-import { largestPrefixes } from "./largest-prefixes.ts";
+import type { KeySource } from "../recovery/history/key-source.ts";
+
+const SHOWN = 5;
+/** Beyond this many folders, the smaller half is forgotten. */
+const COUNTED_MAX = 100_000;
 
 /** The exit codes of a Nagios plugin. */
 const EXIT_CODES: Readonly<Record<Status, number>> = { ok: 0, warning: 1, critical: 2, unknown: 3 };
@@ -115,4 +124,18 @@ async function scan(call: Call, session: Session): Promise<Facts["scan"]> {
   } catch (error) {
     return { problem: `the keys could not be read: ${failureText(error)}`, prefixes: [] };
   }
+}
+
+/** The folders of up to {@link FOLDER_LEVELS} levels with the most bytes, history included. */
+async function largestPrefixes(source: KeySource, range: KeyRange) {
+  const sizes = new LargestSums(COUNTED_MAX);
+  const add = (key: Uint8Array, bytes: number): void =>
+    sizes.add(binaryString(key.subarray(0, folderLength(key))), bytes);
+  for await (const kvs of source.pieces(range))
+    for (const { key, value } of kvs) add(key, key.length + value.length);
+  for await (const { key, bytes } of source.superseded(range)) add(key, bytes);
+  return sizes.largest(SHOWN).map(([name, bytes]) => ({
+    prefix: escapeForTerminal(Buffer.from(name, "latin1")),
+    bytes,
+  }));
 }

@@ -8,16 +8,16 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Disk } from "../base/contracts/disk.ts";
 import { errorText } from "../base/error-text.ts";
 import { Client } from "../client/index.ts";
+import { decodeMember, type Member } from "../core/membership/index.ts";
 import { type CreationView, creationStep } from "../core/scaling/index.ts";
 import { startEtcd } from "../library/embed.ts";
 import { dataPaths } from "../member/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { backupsAmong } from "../recovery/files/index.ts";
 import { readCatalog } from "../recovery/read/catalog.ts";
-import { localData } from "../server/bootstrap/index.ts";
+import { checkStore, DataDirError, localData } from "../server/bootstrap/index.ts";
 import type { Release } from "./release.ts";
 import { enableAuth, rootLogin } from "./root-user.ts";
-import { checkScheme } from "./stored-scheme.ts";
 
 const PAUSE_MS = 2000;
 
@@ -150,4 +150,33 @@ async function build(
     client.close();
     await member.stop();
   }
+}
+
+/**
+ * Throws if the cluster knows this pod by another scheme. The server would become ready, since it still
+ * reaches its peers, but once all pods had the new scheme, none would reach another.
+ */
+function checkScheme(disk: Disk, dataDir: string, peerUrl: string): void {
+  const members = storedMembers(disk, dataDir);
+  const urls = members.flatMap(({ peerUrls }) => peerUrls);
+  const withoutScheme = (url: string): string => url.replace(/^\w+:/, "");
+  const stored = urls.find((url) => withoutScheme(url) === withoutScheme(peerUrl));
+  if (members.length < 2 || stored === undefined || urls.includes(peerUrl)) return;
+  throw new Error(
+    `the other members connect to ${stored}, but this pod would listen on ${peerUrl}. TLS cannot be ` +
+      "turned on or off: revert the tls values, and restore a backup into a new release",
+  );
+}
+
+function storedMembers(disk: Disk, dataDir: string): Member[] {
+  const members: Member[] = [];
+  try {
+    checkStore(disk, dataPaths(dataDir, undefined))?.forEach("members", (_, row) => {
+      members.push(decodeMember(new TextDecoder().decode(row)));
+    });
+  } catch (error) {
+    // The server reports or repairs a store that cannot be read.
+    if (!(error instanceof DataDirError)) throw error;
+  }
+  return members;
 }

@@ -4,16 +4,21 @@ import { X509Certificate } from "node:crypto";
 import { inContext } from "../cli/contexts/suggested-commands.ts";
 import { type ClientOptions, grpcTransport } from "../client/index.ts";
 import { ClusterState, Poll } from "../doctor/facts/index.ts";
+import type { Access } from "./access.ts";
 import type { Power } from "./changes.ts";
 import { clusterJson } from "./cluster/cluster-json.ts";
 import { memberRows } from "./cluster/cluster-screen.ts";
 import { problemsOf } from "./cluster/member-advice.ts";
 import { statusLine } from "./cluster/status-line.ts";
 import { titleRow } from "./frame.ts";
+import { KeysScreen } from "./keys/keys-screen.ts";
+import { LeasesScreen } from "./leases-screen.ts";
+import { LoadScreen } from "./load/load-screen.ts";
 import { plain } from "./row.ts";
 import type { Screen } from "./screen.ts";
-import { furtherScreens } from "./screens.ts";
 import { type Banner, Top } from "./top.ts";
+import { UsersScreen } from "./users-screen.ts";
+import { WatchScreen } from "./watch-screen.ts";
 
 export type { Banner };
 
@@ -108,4 +113,11 @@ function userOf({ login, tls }: ClientOptions): string | undefined {
   if (login !== undefined) return "username" in login ? login.username : undefined;
   if (tls?.certificate === undefined) return undefined;
   return [new X509Certificate(tls.certificate).toLegacyObject().subject?.CN].flat().at(-1);
+}
+
+/** The screens after the cluster's, in the order of their numbers. */
+export function furtherScreens(access: Access): Screen[] {
+  const keys = new KeysScreen(access);
+  const watch = new WatchScreen(access, () => keys.place);
+  return [keys, new LeasesScreen(access), watch, new UsersScreen(access), new LoadScreen(access)];
 }

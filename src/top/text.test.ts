@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { chart } from "./cluster/chart.ts";
+import { chart } from "./cluster/cluster-screen.ts";
 import {
   bytesText,
   countText,

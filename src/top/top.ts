@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ByteText } from "../base/byte-text.ts";
+import { encodeText } from "../base/byte-text.ts";
 import { failureText } from "../client/failure-text.ts";
 import type { Client } from "../client/index.ts";
 import type { ClusterState } from "../doctor/facts/index.ts";
@@ -12,10 +13,12 @@ import { Palette } from "./palette.ts";
 import { Rounds } from "./rounds.ts";
 import { type Row, row, type Size, spanAt } from "./row.ts";
 import type { Hint, Screen } from "./screen.ts";
-import { COPIED_BYTES_MAX, clipboardSequence } from "./terminal/clipboard.ts";
 import type { Key } from "./terminal/keys.ts";
 import type { MouseEvent } from "./terminal/mouse.ts";
 import { escapeForTerminal, widthOf } from "./text.ts";
+
+/** Terminals ignore larger texts. */
+const COPIED_BYTES_MAX = 1_000_000;
 
 const TEXT_LENGTH_MAX = 100_000;
 /** Minimum interval between two redraws because of new data. */
@@ -355,4 +358,12 @@ export class Top {
     this.#screen.refresh?.(isAfterChange);
     void this.#rounds.round();
   }
+}
+
+/**
+ * Asks the terminal to copy a text (OSC 52). This works through SSH too, and the terminal does not
+ * answer.
+ */
+function clipboardSequence(text: ByteText): string {
+  return `\x1b]52;c;${Buffer.from(encodeText(text)).toString("base64")}\x07`;
 }

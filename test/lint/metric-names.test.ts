@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { metricTable } from "../../src/server/telemetry/metric-table.ts";
+import { metricTable } from "../../src/server/telemetry/metrics.ts";
 
 const root = join(import.meta.dirname, "../..");
 

@@ -142,7 +142,7 @@ export function checkConnections(files: readonly SourceFile[]): Violation[] {
     // A listener's address is resolved once, at the start.
     ...findInProduct(files, lookup, "looks up a name: use addressesOf", [
       "src/platform/name-resolver.ts",
-      "src/server/net/listen-address.ts",
+      "src/server/net/listener.ts",
     ]),
   ];
 }

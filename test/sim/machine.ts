@@ -5,7 +5,7 @@ import { InvariantError } from "../../src/base/invariant.ts";
 import { MemoryDisk } from "../../src/core/backend/memory.ts";
 import { WalError } from "../../src/core/wal/index.ts";
 import { DataDirError } from "../../src/server/bootstrap/data-dir.ts";
-import { LostEntriesError } from "../../src/server/replica/lost-entries-error.ts";
+import { LostEntriesError } from "../../src/server/replica/member.ts";
 import { SeededRandom } from "../support/harness/seeded-random.ts";
 import { SimDisk } from "../support/harness/sim-disk.ts";
 import { MemberLog } from "./checkers/member-log.ts";

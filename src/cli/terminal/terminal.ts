@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { isUtf8 } from "node:buffer";
 import { spawnSync } from "node:child_process";
 import { readSync, writeSync } from "node:fs";
 import { isatty } from "node:tty";
 import { errorCode, systemErrorText } from "../../base/system-error.ts";
 import { blockFor } from "../../base/wait-while.ts";
-import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
-import { readRawLine } from "./raw-line.ts";
+import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
+
+const Key = { interrupt: 3, end: 4, backspace: 8, newline: 10, enter: 13, clear: 21, delete: 127 };
+/** As shells report it for SIGINT. */
+const EXIT_ON_INTERRUPT = 130;
 
 /** A command's input and output. Texts and bytes are written in order. */
 export interface Terminal {
@@ -133,3 +137,27 @@ function readChunk(bytesMax = READ_BYTES): Uint8Array | undefined {
 
 /** A short wait for a descriptor that another process has set to non-blocking. */
 const PAUSE_MS = 2;
+
+/**
+ * Reads a line from a terminal in raw mode, which edits nothing and sends no signals.
+ * @throws {CommandFailure} on Ctrl+C, and if the terminal does not send UTF-8
+ */
+export function readRawLine(nextByte: () => number | undefined): string | undefined {
+  const bytes: number[] = [];
+  for (;;) {
+    const byte = nextByte() ?? Key.end;
+    if (byte === Key.interrupt) throw new CommandFailure(EXIT_ON_INTERRUPT, "");
+    if (byte === Key.end && bytes.length === 0) return undefined;
+    if (byte === Key.end || byte === Key.enter || byte === Key.newline) break;
+    if (byte === Key.clear) bytes.length = 0;
+    else if (byte !== Key.backspace && byte !== Key.delete) bytes.push(byte);
+    else bytes.length = Math.max(0, bytes.findLastIndex(startsCharacter));
+  }
+  const line = Buffer.from(bytes);
+  if (isUtf8(line)) return line.toString();
+  throw badArguments("the terminal does not send UTF-8: on Windows, run chcp 65001 first");
+}
+
+function startsCharacter(byte: number): boolean {
+  return (byte & 0xc0) !== 0x80;
+}

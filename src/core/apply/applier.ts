@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { DeleteRangeRequest, PutRequest } from "../../api/gen/etcdserverpb.ts";
+import {
+  AlarmRequest_AlarmAction as AlarmAction,
+  type AlarmRequest,
+  AlarmType,
+} from "../../api/gen/etcdserverpb.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Steps } from "../../base/steps.ts";
+import type { Alarm } from "../alarm/index.ts";
 import { AlarmSet } from "../alarm/index.ts";
 import { AuthStore, NOBODY } from "../auth/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { Lessor } from "../lease/index.ts";
 import type { ClusterMembership, MemberChange } from "../membership/index.ts";
 import { KEYS_PER_STEP, type MvccStore, type StoredEvent, type WriteTxn } from "../mvcc/index.ts";
-import { executeAlarm } from "./alarm.ts";
 import { refusedByAlarm } from "./alarm-gate.ts";
 import { ApplyContext } from "./apply-context.ts";
 import { type AuthChanged, executeAuth, type Origin } from "./auth.ts";
@@ -17,6 +22,7 @@ import { checkpointLeases, grantLease, revokeLease } from "./lease.ts";
 import { Permissions } from "./permission.ts";
 import { executeRange } from "./range.ts";
 import type { Request } from "./request.ts";
+import type { AlarmResult } from "./result.ts";
 import {
   type ApplyResult,
   failed,
@@ -291,4 +297,24 @@ export class Applier {
   readonly #end = (txn: WriteTxn): void => {
     for (const event of txn.end().events) this.#events.push(event);
   };
+}
+
+/** Lists, raises or disarms alarms; an unknown action does nothing. */
+function executeAlarm(alarms: AlarmSet, request: AlarmRequest): AlarmResult {
+  return { kind: "alarm", alarms: affected(alarms, request) };
+}
+
+function affected(alarms: AlarmSet, { action, memberID, alarm }: AlarmRequest): readonly Alarm[] {
+  switch (action) {
+    case AlarmAction.GET:
+      return alarms.list(alarm);
+    case AlarmAction.ACTIVATE:
+      return alarm === AlarmType.NONE ? [] : [alarms.activate(memberID, alarm)];
+    case AlarmAction.DEACTIVATE: {
+      const removed = alarms.deactivate(memberID, alarm);
+      return removed === undefined ? [] : [removed];
+    }
+    default:
+      return [];
+  }
 }

@@ -4,6 +4,7 @@ import { canonicalEncoding } from "../../api/canonical-encoding.ts";
 import {
   AlarmRequest,
   CompactionRequest,
+  Compare,
   DeleteRangeRequest,
   DowngradeVersionTestRequest,
   LeaseCheckpointRequest,
@@ -11,6 +12,7 @@ import {
   LeaseRevokeRequest,
   PutRequest,
   RangeRequest,
+  RequestOp,
   TxnRequest,
 } from "../../api/gen/etcdserverpb.ts";
 import {
@@ -25,8 +27,9 @@ import type { WireWriter } from "../../base/wire-writer.ts";
 import { type Caller, NOBODY } from "../auth/index.ts";
 import type { MemberChange } from "../membership/index.ts";
 import { type AuthRequest, authCodecs, authFields, readAuthRequest } from "./auth-request.ts";
-import { readTxnOfAnyDepth } from "./deep-txn.ts";
 import { decodeV2Request } from "./v2-request.ts";
+
+const TAGS = { compare: 0x0a, success: 0x12, failure: 0x1a, requestTxn: 0x22 } as const;
 
 /** The requests in normal entries that this member executes. */
 export type Request =
@@ -259,4 +262,39 @@ function readField(field: number, body: WireReader): Request {
     default:
       return readAuthRequest(field, body) ?? { kind: "unsupported", field };
   }
+}
+
+/** etcd commits transactions that are nested as deeply as its `--max-txn-ops`, which can exceed the stack. */
+function readTxnOfAnyDepth(reader: WireReader): TxnRequest {
+  const start = reader.position;
+  try {
+    return TxnRequest.read(reader);
+  } catch (error) {
+    if (!(error instanceof WireError && error.isTooDeep)) throw error;
+  }
+  reader.position = start;
+  const outermost = TxnRequest.create();
+  const unread: Unread = [[outermost, reader]];
+  for (const [txn, body] of unread) {
+    while (body.position < body.end) {
+      const tag = body.tag();
+      if (tag === TAGS.compare) txn.compare.push(Compare.read(body.wrapped()));
+      else if (tag === TAGS.success) txn.success.push(readOperation(body.wrapped(), unread));
+      else if (tag === TAGS.failure) txn.failure.push(readOperation(body.wrapped(), unread));
+      else body.skip(tag);
+    }
+  }
+  return outermost;
+}
+
+/** Transactions that are still empty, each with the reader of its fields. */
+type Unread = [TxnRequest, WireReader][];
+
+/** etcd writes the one request of an operation before any unknown field. */
+function readOperation(body: WireReader, unread: Unread): RequestOp {
+  if (body.buffer[body.position] !== TAGS.requestTxn) return RequestOp.read(body);
+  body.position++;
+  const requestTxn = TxnRequest.create();
+  unread.push([requestTxn, body.wrapped()]);
+  return RequestOp.create({ requestTxn });
 }

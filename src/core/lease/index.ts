@@ -14,7 +14,7 @@
  * Renewals do not go through the log.
  *
  * Invariants: a lease never expires early. Time in which the leader could not serve renewals
- * (`serving-clock.ts`) delays its expiry, by at most an election timeout of serving time. While the
+ * (`ServingClock`) delays its expiry, by at most an election timeout of serving time. While the
  * member leads, each lease has one entry in the expiry queue, so that a check costs nothing per live lease.
  *
  * Limits: `EXPIRED_PER_INTERVAL_MAX` per `EXPIRY_INTERVAL_MS`, `REVOKES_IN_FLIGHT_MAX` proposals at

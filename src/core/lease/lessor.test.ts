@@ -11,9 +11,9 @@ import {
   Lessor,
   type LessorOptions,
   minTtlSeconds,
+  PROMOTED_EXPIRIES_PER_SECOND,
   TTL_SECONDS_MAX,
 } from "./lessor.ts";
-import { PROMOTED_EXPIRIES_PER_SECOND } from "./promotion.ts";
 
 function newLessor(options: Partial<LessorOptions> = {}): Lessor {
   return new Lessor(openMemoryBackend(new MemoryDisk()), options);

@@ -5,8 +5,14 @@ import { type Checkpoint, CheckpointSchedule } from "./checkpoint.ts";
 import type { LeaseRefusal } from "./errors.ts";
 import { ExpiryQueue } from "./expiry-queue.ts";
 import { decodeLease, encodeLease, FOREVER, Lease, type LeaseTimer, leaseKey } from "./lease.ts";
-import { spreadExpiries } from "./promotion.ts";
-import { ServingClock } from "./serving-clock.ts";
+
+/** Ticks without a call after which the member counts as blocked. */
+const BLOCKED_TICKS = 3;
+/** The share of time that counts while renewals wait. It is not zero, so that every lease ends. */
+const WAITING_RATE = 0.1;
+
+/** Leases that may expire within the same second after a change of leader (etcd's value). */
+export const PROMOTED_EXPIRIES_PER_SECOND = 750;
 
 /** The longest time to live, in seconds (etcd's value). */
 export const TTL_SECONDS_MAX = 9_000_000_000;
@@ -279,4 +285,50 @@ export class Lessor {
 
 function compare(a: number, b: number): number {
   return a === b ? 0 : a - b;
+}
+
+/**
+ * Spreads leases that a new leader has just refreshed, so that they do not all expire at once: in
+ * order of their expiry, no more than the permitted number end within the same second. None expires
+ * earlier than before.
+ */
+function spreadExpiries(leases: Iterable<Lease>): void {
+  const order = [...leases].sort((a, b) => a.expiryMs - b.expiryMs);
+  for (let at = PROMOTED_EXPIRIES_PER_SECOND; at < order.length; at++) {
+    const [before, lease] = [order[at - PROMOTED_EXPIRIES_PER_SECOND], order[at]];
+    if (before === undefined || lease === undefined) return;
+    lease.expiryMs = Math.max(lease.expiryMs, before.expiryMs + 1000);
+  }
+}
+
+/** Measures the time in which a leader could not serve renewals. */
+class ServingClock {
+  /** The sum of that time, in milliseconds. */
+  lostMs = 0;
+  /** Whether renewals have arrived that the leader cannot serve. */
+  areRenewalsWaiting = false;
+  /** Whether the leader sends no heartbeats, so that it can neither renew nor revoke a lease. */
+  isSilent = false;
+  readonly #tickMs: number;
+  #seenMs = Number.NaN;
+
+  constructor(tickMs: number) {
+    this.#tickMs = tickMs;
+  }
+
+  /** The monotonic time of the latest `observe`, without the lost time. It never decreases. */
+  get servedMs(): number {
+    return this.#seenMs - this.lostMs;
+  }
+
+  /** The member is running. A block of any length counts as one tick. */
+  observe(nowMs: number): void {
+    const gapMs = nowMs - this.#seenMs;
+    // Entries carry the time at which their slice began, which may be older.
+    if (gapMs < 0) return;
+    if (gapMs > BLOCKED_TICKS * this.#tickMs) this.lostMs += gapMs - this.#tickMs;
+    else if (this.isSilent && gapMs > 0) this.lostMs += gapMs;
+    else if (this.areRenewalsWaiting && gapMs > 0) this.lostMs += gapMs * (1 - WAITING_RATE);
+    this.#seenMs = nowMs;
+  }
 }

@@ -3,8 +3,7 @@
 import { expect, test } from "vitest";
 import { RequestOp } from "../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../api/message-codec.ts";
-import { excessOf } from "./admission.ts";
-import { mayBeDeletion } from "./kubernetes-deletion.ts";
+import { excessOf, mayBeDeletion } from "./admission.ts";
 import { PatternSet } from "./pattern-set.ts";
 import { PREFIXES_MAX, PrefixUsage } from "./prefix-usage.ts";
 import type { QuotaRules } from "./rules.ts";

@@ -2,9 +2,15 @@
 
 import type { PutRequest, RequestOp } from "../../api/gen/etcdserverpb.ts";
 import { revisionDataBytes, type Space } from "../../base/space.ts";
-import { mayBeDeletion } from "./kubernetes-deletion.ts";
+import { WireError, WireReader } from "../../base/wire-reader.ts";
 import type { PrefixQuota, PrefixUsage } from "./prefix-usage.ts";
 import { bytesOf, isExempt, type QuotaRules } from "./rules.ts";
+
+const PROTOBUF = Buffer.from("k8s\0");
+const ENCRYPTED = Buffer.from("k8s:enc:");
+const JSON_FIELD = Buffer.from('"deletionTimestamp":"');
+/** The tags of `Unknown.raw`, of an object's `metadata`, and of its `deletionTimestamp`. */
+const TIMESTAMP_PATH = [0x12, 0x0a, 0x4a];
 
 /** The share of its limit by which deletions may exceed a prefix: each writes its object once more. */
 const DELETION_MARGIN = 0.1;
@@ -91,4 +97,30 @@ function putExcess(put: PutRequest, admission: Admission, added: Added): Excess 
   // A flood of encrypted updates looks like deletions, and must not take their room from other prefixes.
   const hasRoom = !isOverLimit && freeBytes >= EXEMPT_SHARE * reserveBytes;
   return hasRoom && isDeletion() ? undefined : { kind: "reserve" };
+}
+
+// Kubernetes deletes a pod, or an object with finalizers, by first writing it again with a
+// `deletionTimestamp`. If a quota rejected that put, the objects that fill it could not be deleted.
+
+/** True if the value is an object that is being deleted, or is encrypted so that it might be. */
+export function mayBeDeletion(bytes: Uint8Array): boolean {
+  const value = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const startsWith = (prefix: Buffer): boolean => prefix.equals(value.subarray(0, prefix.length));
+  if (startsWith(ENCRYPTED)) return true;
+  if (!startsWith(PROTOBUF)) return value.includes(JSON_FIELD);
+  try {
+    return hasField(new WireReader(value, PROTOBUF.length), TIMESTAMP_PATH);
+  } catch (error) {
+    if (error instanceof WireError) return false;
+    throw error;
+  }
+}
+
+function hasField(reader: WireReader, [wanted, ...rest]: readonly number[]): boolean {
+  while (reader.position < reader.end) {
+    const tag = reader.tag();
+    if (tag === wanted) return rest.length === 0 || hasField(reader.nested(), rest);
+    reader.skip(tag);
+  }
+  return false;
 }

@@ -4,15 +4,17 @@ import type { CommitOptions, Disk, DiskFile } from "../../base/contracts/disk.ts
 import { invariant, testInvariants } from "../../base/invariant.ts";
 import { type ConfState, type Entry, type HardState, isEmptyHardState } from "../raft/index.ts";
 import { createLog, type WalCreateOptions, type WalOptions, type WalState } from "./creation.ts";
+import { SegmentDecoder } from "./decoder.ts";
 import { RecordEncoder } from "./encoder.ts";
 import { FIX_FAILED, WalError } from "./errors.ts";
 import { SEGMENT_BYTES, type SegmentName, type SnapshotMark, segmentName } from "./format.ts";
 import { type AcceptLog, collectRepairing, openEnd } from "./opening.ts";
 import type { WalRepair } from "./repair.ts";
-import { scrubWal } from "./scrub.ts";
 import { type PreparedSegment, SegmentPreparer } from "./segment-preparer.ts";
 import { listSegments } from "./segments.ts";
-import { removeSyncedEnd, SyncedEnd } from "./synced-end.ts";
+import { lostRecordsError, readSyncedEnd, removeSyncedEnd, SyncedEnd } from "./synced-end.ts";
+
+const STEP_BYTES = 1 << 20;
 
 /**
  * Batches above this size get no zeros ahead of them. Zeros double the bytes that a batch writes,
@@ -489,3 +491,31 @@ export class Wal {
 
 const ZEROS = new Uint8Array(FILL_AHEAD_BYTES);
 const CLOSED = "closed";
+
+/**
+ * Verifies a WAL that is being written, from the segment `firstSequence` up to its recorded synced
+ * end. Yields after each megabyte. Throws a `WalError` at corruption.
+ */
+function* scrubWal(disk: Disk, directory: string, firstSequence: number): Generator<void> {
+  const synced = readSyncedEnd(disk, directory);
+  if (synced === undefined) return;
+  let crc = 0;
+  for (const { sequence, name } of listSegments(disk, directory)) {
+    if (sequence < firstSequence || sequence > synced.sequence) continue;
+    const file = disk.open(`${directory}/${name}`, "read");
+    try {
+      const decoder = new SegmentDecoder(file, { crc, isLast: false });
+      const isLast = sequence === synced.sequence;
+      const end = isLast ? synced.offset : Number.POSITIVE_INFINITY;
+      for (let stepStart = 0; decoder.offset < end && decoder.next() !== undefined;) {
+        if (decoder.offset - stepStart < STEP_BYTES) continue;
+        stepStart = decoder.offset;
+        yield;
+      }
+      if (isLast && decoder.offset < end) throw lostRecordsError(file.path, decoder.offset, synced);
+      crc = decoder.crc;
+    } finally {
+      file.close();
+    }
+  }
+}

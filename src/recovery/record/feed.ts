@@ -2,21 +2,31 @@
 //
 // Fills the change log from one member, until that connection fails.
 
-import { GrpcCode } from "../../api/rpc-errors.ts";
+import { KVService, LeaseService } from "../../api/gen/etcdserverpb.ts";
+import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { pause, type Timers } from "../../base/contracts/timers.ts";
 import { asError } from "../../base/error-text.ts";
-import { RpcError, WATCH_BACKLOG_MAX } from "../../client/index.ts";
+import type { Client } from "../../client/index.ts";
+import { isRpcError, RpcError, WATCH_BACKLOG_MAX } from "../../client/index.ts";
 import { isBumped } from "../../core/archive/index.ts";
 import { AuthProbe } from "./auth-probe.ts";
 import type { ChangeLog } from "./change-log.ts";
-import { headOf, isDenial, OtherHistory, type Source } from "./connect.ts";
-import { LeaseTtls } from "./lease-ttls.ts";
-import { CHECK_MS, LARGE_BACKLOG, PENDING_BYTES_MAX, STALLED_WATCHES_MAX } from "./limits.ts";
-import { oldestRevision } from "./oldest-revision.ts";
+import { headOf, isDenial, OtherHistory, type Source, soon, ZERO } from "./connect.ts";
+import {
+  CHECK_MS,
+  ENDED_TTL,
+  LARGE_BACKLOG,
+  LEASE_LOOKUPS_MAX,
+  LEASES_MAX,
+  PENDING_BYTES_MAX,
+  STALLED_WATCHES_MAX,
+  UNKNOWN_TTL,
+} from "./limits.ts";
 import { RenewedWatch } from "./renewed-watch.ts";
 import type { Revision } from "./watch-batch.ts";
+import { leasesOf } from "./watch-batch.ts";
 import type { WitnessFile } from "./witness-file.ts";
 
 const CALLER = "record/feed.ts";
@@ -261,5 +271,57 @@ export class Feed {
     const after = log.revision;
     log.skipTo(revision);
     skipped(after, reason);
+  }
+}
+
+/** An event has only the ID of its lease, and a replay must grant that lease. */
+class LeaseTtls {
+  readonly #granted = new Map<bigint, number>();
+
+  /** Returns the TTL in seconds for the leases of these revisions. Never rejects. */
+  async lookUp(client: Client, revisions: readonly Revision[]): Promise<(lease: bigint) => number> {
+    const granted = this.#granted;
+    if (granted.size > LEASES_MAX) granted.clear();
+    const ids = new Set(revisions.flatMap(({ events }) => [...leasesOf(events)]));
+    const unknown = [...ids].filter((id) => !granted.has(id));
+    const ended = new Set<bigint>();
+    const options = { ...soon(), repeatable: true };
+    const work = async (): Promise<void> => {
+      for (let ID = unknown.pop(); ID !== undefined; ID = unknown.pop()) {
+        const { grantedTTL } = await client.call(LeaseService.leaseTimeToLive, { ID }, options);
+        if (grantedTTL > 0) granted.set(ID, Number(grantedTTL));
+        else ended.add(ID);
+      }
+    };
+    await Promise.allSettled(
+      Array.from({ length: Math.min(unknown.length, LEASE_LOOKUPS_MAX) }, work),
+    );
+    return (lease) => granted.get(lease) ?? (ended.has(lease) ? ENDED_TTL : UNKNOWN_TTL);
+  }
+}
+
+/**
+ * The member's compacted revision, within these limits; one read if it is still `low`. A watch from
+ * revision 1 would tell too, but reads the whole store of a member that was never compacted.
+ */
+async function oldestRevision(client: Client, low: number, high: number): Promise<number> {
+  if (low >= high || !(await isCompacted(client, low))) return low;
+  let [compacted, kept] = [low, high];
+  while (kept - compacted > 1) {
+    const middle = compacted + Math.floor((kept - compacted) / 2);
+    if (await isCompacted(client, middle)) compacted = middle;
+    else kept = middle;
+  }
+  return kept;
+}
+
+async function isCompacted(client: Client, revision: number): Promise<boolean> {
+  try {
+    const request = { key: ZERO, countOnly: true, serializable: true, revision };
+    await client.call(KVService.range, request, soon());
+    return false;
+  } catch (error) {
+    if (isRpcError(error, rpcErrors.compacted)) return true;
+    throw error;
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { isIP } from "node:net";
+import { join } from "node:path";
 import { type Logger, silentLogger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import {
@@ -15,12 +16,12 @@ import {
   type Served,
   withReservedPorts,
 } from "../clients/index.ts";
+import type { TlsConfig } from "../config/index.ts";
 import { isSecure, type MemberUrl, type ServerConfig } from "../config/index.ts";
 import { PeerClient } from "../peers/index.ts";
-import { outgoingTls, RenewedIdentity } from "../tls/index.ts";
+import { outgoingTls, RenewedIdentity, selfSigned } from "../tls/index.ts";
 import { logListeners, logTls } from "./logs/start-log.ts";
 import { memoryBudget } from "./memory-budget.ts";
-import { type PortSecurity, portSecurity } from "./port-security.ts";
 
 const CALLER = "assembly/ports.ts";
 
@@ -185,4 +186,44 @@ export function configuredPeerClient(config: ServerConfig): PeerClient {
 /** The first announced IP address; undefined if only names are announced. */
 function announcedAddress({ advertisePeerUrls }: ServerConfig): string | undefined {
   return advertisePeerUrls.map(({ hostname }) => hostname).find((host) => isIP(host) !== 0);
+}
+
+/** The TLS settings of the ports, with existing certificates. */
+interface PortSecurity {
+  readonly clients: TlsConfig;
+  readonly peers: TlsConfig;
+}
+
+/** Creates self-signed certificates where `--auto-tls` asks for them. */
+async function portSecurity(config: ServerConfig, logger: Logger): Promise<PortSecurity> {
+  const { clientTls, peerTls } = config;
+  const clientUrls = [...config.listenClientUrls, ...config.advertiseClientUrls];
+  const peerUrls = [...config.listenPeerUrls, ...config.advertisePeerUrls];
+  return {
+    clients: await withCertificate("client", clientTls, clientUrls, config, logger),
+    peers: await withCertificate("peer", peerTls, peerUrls, config, logger),
+  };
+}
+
+async function withCertificate(
+  name: "client" | "peer",
+  tls: TlsConfig,
+  urls: readonly MemberUrl[],
+  { dataDir }: ServerConfig,
+  logger: Logger,
+): Promise<TlsConfig> {
+  if (!tls.isAuto) return tls;
+  if (tls.certFile !== "") {
+    const message = `ignoring ${name} auto TLS since certs given`;
+    logger.log("warn", CALLER, message, {});
+    return { ...tls, isAuto: false };
+  }
+  const paths = await selfSigned({
+    directory: join(dataDir, "fixtures", name),
+    hosts: urls.flatMap(({ hostname }) => (hostname === "" ? [] : [hostname])),
+    validityYears: tls.autoValidityYears,
+    nowMs: Date.now(),
+    logger,
+  });
+  return { ...tls, ...paths };
 }

@@ -2,14 +2,15 @@
 
 import { createServer, IncomingMessage, type Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { posix } from "node:path";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../net/index.ts";
 import { admits, type HttpAccess } from "./access-control.ts";
-import { HalfCloseHandler } from "./half-close-handler.ts";
 import { htmlText } from "./html.ts";
-import { cleanPath, readTarget, writeTarget } from "./request-target.ts";
 import { type Endpoint, respond, respondError, TEXT_PLAIN } from "./respond.ts";
+
+const BROKEN_ESCAPE = /%(?![0-9a-f]{2})/i;
 
 /** Prefix of etcd's API as JSON; also under its name in etcd 3.3. */
 const GATEWAY = "/v3/";
@@ -164,4 +165,79 @@ function redirect(request: HttpRequest, response: HttpResponse, location: string
   const withBody = request.method === "GET" || request.method === "HEAD";
   const body = withBody ? `<a href="${htmlText(location)}">Temporary Redirect</a>.\n\n` : "";
   respond(response, 307, withBody ? "text/html; charset=utf-8" : undefined, body);
+}
+
+/**
+ * What becomes of requests whose client closes its sending side, as `printf 'GET /health …' | nc` does
+ * at once. As in etcd, calls of the API end, since the client has most likely left, and all else is
+ * answered.
+ */
+class HalfCloseHandler {
+  /** The requests that each connection waits for. */
+  readonly #open = new WeakMap<Socket, Map<ServerResponse, IncomingMessage>>();
+
+  watch(server: Server): void {
+    // Otherwise Node closes the connection without an answer.
+    Reflect.set(server, "httpAllowHalfOpen", true);
+    server.on("connection", (socket: Socket) => {
+      const open = new Map<ServerResponse, IncomingMessage>();
+      this.#open.set(socket, open);
+      socket.once("end", () => {
+        for (const [response, { method }] of open) {
+          if (method === "POST") response.destroy();
+          else response.shouldKeepAlive = false;
+        }
+      });
+    });
+  }
+
+  /** A request has arrived. */
+  expect(request: IncomingMessage, response: ServerResponse): void {
+    const open = this.#open.get(request.socket);
+    open?.set(response, request);
+    response.once("close", () => open?.delete(response));
+  }
+}
+
+/** The target of a request. */
+interface Target {
+  /** Percent-decoded, except for slashes: an encoded one separates nothing. */
+  readonly path: string;
+  readonly query: string;
+}
+
+/** Returns undefined for an invalid target. */
+function readTarget(text: string): Target | undefined {
+  const local = originForm(text);
+  const mark = local.indexOf("?");
+  const raw = mark < 0 ? local : local.slice(0, mark);
+  if (BROKEN_ESCAPE.test(raw)) return undefined;
+  return { path: decoded(raw), query: mark < 0 ? "" : local.slice(mark + 1) };
+}
+
+function writeTarget({ path, query }: Target): string {
+  const text = encodeURI(path).replace(/[?#]/g, encodeURIComponent).replaceAll("%252F", "%2F");
+  return query === "" ? text : `${text}?${query}`;
+}
+
+/** The path without double slashes and dots; a final slash stays. */
+function cleanPath(path: string): string {
+  return posix.normalize(path.startsWith("/") ? path : `/${path}`);
+}
+
+/** The target without scheme and host, which clients of a proxy send. */
+function originForm(target: string): string {
+  const absolute = /^https?:\/\/[^/?]*/i.exec(target);
+  if (absolute === null) return target;
+  const rest = target.slice(absolute[0].length);
+  return rest.startsWith("/") ? rest : `/${rest}`;
+}
+
+function decoded(path: string): string {
+  try {
+    return path.includes("%") ? decodeURIComponent(path.replace(/%2f/gi, "%252F")) : path;
+  } catch {
+    // Invalid UTF-8: there is no such path.
+    return path;
+  }
 }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { lookup } from "node:dns/promises";
 import { lstatSync, unlinkSync } from "node:fs";
 import {
   createServer,
+  isIP,
   type ListenOptions as NodeListenOptions,
   type Server,
   Socket,
@@ -11,7 +13,8 @@ import { errorText } from "../../base/error-text.ts";
 import { errorCode } from "../../base/system-error.ts";
 import { addressOfUrl } from "../../base/url-address.ts";
 import { acceptQueued } from "../../platform/accept-queue.ts";
-import { listenAddress } from "./listen-address.ts";
+
+const EVERY_ADDRESS = new Set(["", "0.0.0.0", "::"]);
 
 /** TCP keepalive probes start after this much silence, as in etcd. */
 const TCP_KEEPALIVE_MS = 30_000;
@@ -185,4 +188,15 @@ function reasonOf(error: unknown, target: Target): string {
     default:
       return errorText(error);
   }
+}
+
+/**
+ * The address that Node has to listen on to match etcd's behaviour: a wildcard covers both
+ * families, and a name means its IPv4 address if it has one. Rejects for an unknown name.
+ */
+export async function listenAddress(host: string): Promise<{ readonly host?: string }> {
+  // Without a host Node uses both families, or IPv4 if there is no other.
+  if (EVERY_ADDRESS.has(host)) return {};
+  if (isIP(host) !== 0) return { host };
+  return { host: (await lookup(host, { order: "ipv4first" })).address };
 }

@@ -7,12 +7,13 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import type { ClientOptions } from "../../client/index.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { collectEndpointMetrics } from "../grpc/index.ts";
+import type { CallInfo, CallObserver, Observe } from "../h2/index.ts";
 import { GrpcEndpoint, type KeepaliveOptions, type Method } from "../h2/index.ts";
 import { createMetricsEndpoint } from "../http/index.ts";
+import { answerText, hasSecrets, requestText } from "../json-gateway/index.ts";
 import type { HttpHandler } from "../net/index.ts";
 import { collectProcessMetrics, MetricRegistry } from "../telemetry/index.ts";
 import { certificateNameOf, selfSigned } from "../tls/index.ts";
-import { callLog } from "./call-log.ts";
 import { ClusterLink, type ClusterLinkOptions } from "./cluster-link.ts";
 import { createHttpPaths } from "./http.ts";
 import { KvProxy } from "./kv.ts";
@@ -24,6 +25,9 @@ import { RangeCache } from "./range-cache.ts";
 import { Registration } from "./registration.ts";
 import { passedOn } from "./services.ts";
 import { WatchProxy } from "./watch.ts";
+
+/** Maximum length of a message; the rest is cut off. */
+const CHARACTERS_MAX = 4096;
 
 const CALLER = "proxy/grpc-proxy.ts";
 
@@ -218,4 +222,44 @@ async function withCertificate(
     logger,
   });
   return { ...config, tls: { ...tls, ...paths } };
+}
+
+/** Logs requests and responses; never those about users, which contain passwords. */
+function callLog(logger: Logger): Observe {
+  return (call) => (hasSecrets(call.path) ? undefined : new CallLog(call, logger));
+}
+
+class CallLog implements CallObserver {
+  readonly #path: string;
+  readonly #logger: Logger;
+  readonly #fields: Readonly<Record<string, string>>;
+
+  constructor({ path, peerAddress }: CallInfo, logger: Logger) {
+    this.#path = path;
+    this.#logger = logger;
+    const slash = path.lastIndexOf("/");
+    this.#fields = {
+      "grpc.service": path.slice(1, slash),
+      "grpc.method": path.slice(slash + 1),
+      "peer.address": peerAddress,
+    };
+  }
+
+  received(message: Uint8Array): void {
+    const content = requestText(this.#path, message, CHARACTERS_MAX);
+    const text = "received payload logged as grpc.request.content field";
+    this.#logger.log("info", CALLER, text, { "grpc.request.content": content, ...this.#fields });
+  }
+
+  answered(message: Uint8Array): void {
+    const content = answerText(this.#path, message, CHARACTERS_MAX);
+    const text = "returned response payload logged as grpc.response.content field";
+    this.#logger.log("info", CALLER, text, { "grpc.response.content": content, ...this.#fields });
+  }
+
+  ended(code: number, message: string): void {
+    if (code === 0) return;
+    const fields = { "grpc.response.error": message, "grpc.code": code, ...this.#fields };
+    this.#logger.log("info", CALLER, "call failed", fields);
+  }
 }

@@ -16,6 +16,7 @@ import {
 } from "../../core/backend/index.ts";
 import type { ClusterMembership } from "../../core/membership/index.ts";
 import { EntryType, type MemoryStorage, type Snapshot } from "../../core/raft/index.ts";
+import type { LostEntriesEffect } from "../../core/replica/index.ts";
 import { type AppendEffect, REDIRECT_REASONS, WAL_BATCH_BYTES } from "../../core/replica/index.ts";
 import type { Wal } from "../../core/wal/index.ts";
 import type { BackendTuning } from "../config/index.ts";
@@ -29,7 +30,6 @@ import {
   type LoopOptions,
   ReplicaLoop,
 } from "./loop.ts";
-import { LostEntriesError } from "./lost-entries-error.ts";
 import { NoSpaceAlarm } from "./no-space-alarm.ts";
 import { proposeAttributes, publishAttributes } from "./publish.ts";
 import { QuotaGate } from "./quota-gate.ts";
@@ -444,5 +444,19 @@ export class Member {
     this.background.stop();
     this.#barrier.close();
     this.#dependencies.failed(error instanceof Error ? error : new Error(String(error)));
+  }
+}
+
+/** The member's data is older than what it has acknowledged; the message names the remedy. */
+export class LostEntriesError extends Error {
+  override readonly name = "LostEntriesError";
+
+  constructor({ lastIndex, acknowledgedIndex }: LostEntriesEffect, memberId: bigint) {
+    super(
+      `the WAL of this member ends at entry ${lastIndex}, but it has confirmed entry ` +
+        `${acknowledgedIndex} to its cluster: its disk or machine was restored from a copy, or this ` +
+        "directory is a copy of another member's. Delete a copy. Start a member that was restored with " +
+        `--rejoin, or replace member ${memberId.toString(16)}`,
+    );
   }
 }

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { formatGoFloat } from "./go-float.ts";
 import { counter } from "./metric-spec.ts";
-import { metricTable } from "./metric-table.ts";
-import { formatFamily } from "./metric-text.ts";
-import { LABEL_COMBINATIONS_MAX, MetricRegistry } from "./metrics.ts";
+import { formatFamily, formatGoFloat } from "./metric-text.ts";
+import { LABEL_COMBINATIONS_MAX, MetricRegistry, metricTable } from "./metrics.ts";
 import { collectProcessMetrics, parseLimit, sumNetwork } from "./process-metrics.ts";
 
 const floats: readonly [number, string][] = [

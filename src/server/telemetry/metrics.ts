@@ -2,8 +2,13 @@
 
 import { invariant } from "../../base/invariant.ts";
 import type { MetricSpec } from "./metric-spec.ts";
-import { type LabelValues, type MetricName, metricTable, type NamesOf } from "./metric-table.ts";
+import { engineMetrics } from "./metric-table-engine.ts";
+import { runtimeMetrics } from "./metric-table-runtime.ts";
+import { serverMetrics } from "./metric-table-server.ts";
 import { formatFamily, type Sample } from "./metric-text.ts";
+
+/** All metrics that this server may expose, under the names of etcd 3.7, or `etcdx_`. */
+export const metricTable = { ...serverMetrics, ...engineMetrics, ...runtimeMetrics } as const;
 
 /** A number that only increases. Hot paths may write the field directly. */
 export class Counter {
@@ -164,3 +169,20 @@ export class MetricRegistry {
 function readOwned(metric: Owned): { readonly value: number } | { readonly histogram: Histogram } {
   return metric instanceof Histogram ? { histogram: metric } : { value: metric.value };
 }
+
+type MetricTable = typeof metricTable;
+type MetricName = keyof MetricTable;
+
+/** The names of all metrics with this type, with or without labels. */
+type NamesOf<Type extends MetricSpec["type"], Labels extends "plain" | "labeled"> = {
+  [N in MetricName]: MetricTable[N] extends { type: Type; labels: infer L }
+    ? (L extends readonly [] ? "plain" : "labeled") extends Labels
+      ? N
+      : never
+    : never;
+}[MetricName];
+
+type TextFor<Labels extends readonly string[]> = { readonly [I in keyof Labels]: string };
+
+/** One value per label, in the order of the table. */
+type LabelValues<N extends MetricName> = TextFor<MetricTable[N]["labels"]>;

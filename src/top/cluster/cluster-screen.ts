@@ -20,10 +20,12 @@ import {
 import type { Hint, Screen } from "../screen.ts";
 import { BACK, type Key, OPEN } from "../terminal/keys.ts";
 import { countText, fitLeft, fitRight, spanText, timeText, widthOf } from "../text.ts";
-import { chart } from "./chart.ts";
 import { adviceFor, adviceRows, problemsOf } from "./member-advice.ts";
 import { memberDetails } from "./member-details.ts";
 import { MemberTable, type TableView } from "./member-table.ts";
+
+const BARS = " ▁▂▃▄▅▆▇█";
+const STEPS = BARS.length - 1;
 
 const CHART_HEIGHT_MAX = 6;
 /** The greatest height of a chart where there are details beside the members. */
@@ -262,4 +264,26 @@ export function memberRows(
     alarmsOf: (id) => state.alarmsOf(id),
   };
   return [table.head(), ...drawMembers(members, (member) => table.row(member, view))];
+}
+
+/**
+ * Bars for the last values, the newest on the right, as rows from top to bottom. The highest bar
+ * has the full height; a zero has a base line, to distinguish it from a missing value.
+ */
+export function chart(
+  values: readonly (number | undefined)[],
+  width: number,
+  height: number,
+): string[] {
+  const last = values.slice(-width);
+  const most = Math.max(0, ...last.map((value) => value ?? 0));
+  const levels = last.map((value) => {
+    if (value === undefined) return 0;
+    return most === 0 ? 1 : 1 + Math.round((value / most) * (height * STEPS - 1));
+  });
+  return Array.from({ length: height }, (_, index) => {
+    const floor = (height - 1 - index) * STEPS;
+    const bars = levels.map((level) => BARS[Math.min(Math.max(level - floor, 0), STEPS)]);
+    return bars.join("").padStart(width);
+  });
 }

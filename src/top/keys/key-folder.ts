@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { KVService, type RangeResponse } from "../../api/gen/etcdserverpb.ts";
+import { Permission_Type } from "../../api/gen/authpb.ts";
+import { AuthService, KVService, type RangeResponse } from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import { folderCut } from "../../base/folder-sizes.ts";
@@ -9,7 +10,6 @@ import { failureText } from "../../client/failure-text.ts";
 import { RpcError } from "../../client/index.ts";
 import { type Access, ALL_KEYS, callOptions, type KeyFacts, type KeyRange } from "../access.ts";
 import { escapeForTerminal } from "../text.ts";
-import { grantedRanges } from "./granted-ranges.ts";
 
 const KEYS_MAX = 1000;
 /** Page size if all rows are needed, and skipping folders does not pay off. */
@@ -148,4 +148,19 @@ export class KeyFolder {
       this.#at = cut === undefined ? behind(key) : prefixEnd(whole);
     }
   }
+}
+
+/** The ranges that the user's roles may read, in key order. */
+async function grantedRanges({ call, username }: Access): Promise<readonly KeyRange[]> {
+  if (username === undefined) return [];
+  const options = callOptions();
+  const { roles } = await call(AuthService.userGet, { name: username }, options);
+  const ranges: KeyRange[] = [];
+  for (const role of roles) {
+    const { perm } = await call(AuthService.roleGet, { role }, options);
+    for (const { permType, key, rangeEnd } of perm) {
+      if (permType !== Permission_Type.WRITE) ranges.push({ key, rangeEnd });
+    }
+  }
+  return ranges.sort((one, other) => compareBytes(one.key, other.key));
 }

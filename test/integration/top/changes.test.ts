@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { Client } from "../../../src/client/index.ts";
-import { furtherScreens } from "../../../src/top/screens.ts";
+import { furtherScreens } from "../../../src/top/run.ts";
 import { Top } from "../../../src/top/top.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { idOf, wellCluster } from "./sample-cluster.ts";

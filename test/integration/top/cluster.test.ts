@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { ClusterState } from "../../../src/doctor/facts/index.ts";
 import { SIZE_MIN } from "../../../src/top/frame.ts";
 import type { Size } from "../../../src/top/row.ts";
-import { furtherScreens } from "../../../src/top/screens.ts";
+import { furtherScreens } from "../../../src/top/run.ts";
 import { Top } from "../../../src/top/top.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { degradedCluster, idOf, NOW_MS, START_MS, status, wellCluster } from "./sample-cluster.ts";

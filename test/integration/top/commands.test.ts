@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, onTestFinished, test } from "vitest";
-import { furtherScreens } from "../../../src/top/screens.ts";
+import { furtherScreens } from "../../../src/top/run.ts";
 import { MOUSE_OFF, MOUSE_ON } from "../../../src/top/terminal/mouse.ts";
 import { Top } from "../../../src/top/top.ts";
 import { FakeCluster } from "./fake-cluster.ts";

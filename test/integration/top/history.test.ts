@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { Client } from "../../../src/library/client.ts";
 import { startEtcd } from "../../../src/library/embed.ts";
-import { furtherScreens } from "../../../src/top/screens.ts";
+import { furtherScreens } from "../../../src/top/run.ts";
 import { Top } from "../../../src/top/top.ts";
 import { storedObject } from "./kubernetes-object.ts";
 import { wellCluster } from "./sample-cluster.ts";

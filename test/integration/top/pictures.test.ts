@@ -10,7 +10,7 @@ import {
   type Size,
   type Span,
 } from "../../../src/top/row.ts";
-import { furtherScreens } from "../../../src/top/screens.ts";
+import { furtherScreens } from "../../../src/top/run.ts";
 import { Top } from "../../../src/top/top.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { pictureOf } from "./picture.ts";

@@ -5,7 +5,7 @@ import { Permission } from "../../../src/api/gen/authpb.ts";
 import type { RangeRequest } from "../../../src/api/gen/etcdserverpb.ts";
 import type { KeyValue } from "../../../src/api/gen/mvccpb.ts";
 import type { Size } from "../../../src/top/row.ts";
-import { furtherScreens } from "../../../src/top/screens.ts";
+import { furtherScreens } from "../../../src/top/run.ts";
 import { Top } from "../../../src/top/top.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { isThorough } from "../../support/harness/thorough.ts";

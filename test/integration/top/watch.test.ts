@@ -5,7 +5,7 @@ import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { Client } from "../../../src/client/index.ts";
 import { ClusterState, Poll } from "../../../src/doctor/facts/index.ts";
 import { deployment } from "../../../src/kubernetes/testing/sample-objects.ts";
-import { furtherScreens } from "../../../src/top/screens.ts";
+import { furtherScreens } from "../../../src/top/run.ts";
 import { Top } from "../../../src/top/top.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";

@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { errorText } from "../../../base/error-text.ts";
+import { goQuote } from "../../../base/go-quote.ts";
+import { valueIn } from "../../../base/prometheus-text.ts";
+import { errorCode } from "../../../base/system-error.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { openSession, type Session } from "../../../cli/connect.ts";
 import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import type { Client } from "../../../client/index.ts";
+import { type ClientOptions, httpGet } from "../../../client/index.ts";
 import { checkFlags } from "./check-flags.ts";
 import {
   compactTo,
@@ -19,7 +24,10 @@ import {
 } from "./check-load.ts";
 import { ProgressBar } from "./progress-bar.ts";
 import { CountedPace, PutLoad } from "./put-load.ts";
-import { RESIDENT_MEMORY, residentMemory } from "./resident-memory.ts";
+
+const RESIDENT_MEMORY = "process_resident_memory_bytes";
+
+const METRICS_MS_MAX = 10_000;
 
 export const checkDatascale = command({
   words: ["check", "datascale"],
@@ -105,4 +113,31 @@ async function readMemory(
     `${memory.problem}\nFAIL: Could not read ${RESIDENT_MEMORY} ${when} the put operations.\n`,
   );
   throw new CommandFailure(ExitCode.error, "");
+}
+
+/** The resident memory of the first endpoint's server in bytes, or why it is unknown. */
+async function residentMemory({
+  endpoints,
+  tls,
+}: ClientOptions): Promise<number | { readonly problem: string }> {
+  const [endpoint = ""] = endpoints;
+  const base = /^https?:\/\//.test(endpoint) ? endpoint : `http://${endpoint}`;
+  const url = `${base}/metrics`;
+  try {
+    const { text } = await httpGet(base, "/metrics", { tls, timeoutMs: METRICS_MS_MAX });
+    return (
+      valueIn(text.split("\n"), RESIDENT_MEMORY) ?? {
+        problem: `could not find: ${RESIDENT_MEMORY}`,
+      }
+    );
+  } catch (error) {
+    return { problem: `fetch error: Get ${goQuote(url)}: ${reason(error, url)}` };
+  }
+}
+
+function reason(error: unknown, url: string): string {
+  if (errorCode(error) === "ECONNREFUSED") {
+    return `dial tcp ${url.split("/")[2]}: connect: connection refused`;
+  }
+  return errorText(error);
 }

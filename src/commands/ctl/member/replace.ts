@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { setTimeout as delay } from "node:timers/promises";
-import { ClusterService, MaintenanceService, type Member } from "../../../api/gen/etcdserverpb.ts";
+import {
+  ClusterService,
+  LeaseService,
+  MaintenanceService,
+  type Member,
+} from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { durationMs, openSession, withClient } from "../../../cli/connect.ts";
 import { checkedUrls, givenUrls } from "../../../cli/ctl/member-arguments.ts";
@@ -11,9 +16,11 @@ import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/ex
 import { durationFlag, textFlag } from "../../../cli/flags/flag.ts";
 import { isInteractive } from "../../../cli/terminal/interactive.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
+import type { CallOptions } from "../../../client/index.ts";
 import { Client, type ClientOptions } from "../../../client/index.ts";
-import { dropNote, isRemovalNoted, noteRemoval } from "./removal-note.ts";
 import { nextStep, refusalOf, type Situation, type Step } from "./replace-steps.ts";
+
+const WEEK_SECONDS = 7 * 24 * 3600;
 
 const HOUR = 3_600_000_000_000n;
 
@@ -212,4 +219,32 @@ class Replacement {
     if (this.#told === undefined && added?.name === "") this.#tellStart(added, members);
     this.#told = step.kind;
   }
+}
+
+// etcd tells nobody whether an unknown member ID was removed or mistyped. So that an interrupted
+// replacement can go on, from any machine, a lease without keys remembers the removed member.
+
+/** Not vital: a cluster with an alarm grants no leases, but must get rid of the member. */
+async function noteRemoval(client: Client, id: bigint, options: CallOptions): Promise<void> {
+  const request = { ID: leaseOf(id), TTL: WEEK_SECONDS };
+  await client.call(LeaseService.leaseGrant, request, options).catch(() => {});
+}
+
+async function isRemovalNoted(client: Client, id: bigint, options: CallOptions): Promise<boolean> {
+  const request = { ID: leaseOf(id) };
+  const { TTL } = await client.call(LeaseService.leaseTimeToLive, request, {
+    ...options,
+    repeatable: true,
+  });
+  return TTL > 0;
+}
+
+/** Without this the lease ends by itself. */
+async function dropNote(client: Client, id: bigint, options: CallOptions): Promise<void> {
+  await client.call(LeaseService.leaseRevoke, { ID: leaseOf(id) }, options).catch(() => {});
+}
+
+/** Lease IDs are positive and have 63 bits. */
+function leaseOf(id: bigint): bigint {
+  return BigInt.asUintN(63, id);
 }

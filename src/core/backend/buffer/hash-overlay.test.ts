@@ -4,8 +4,7 @@ import { expect, test, vi } from "vitest";
 import { binaryString } from "../../../base/binary-string.ts";
 import { TABLE_NUMBERS, type Table } from "../tables.ts";
 import { Generation } from "./generation.ts";
-import { HashOverlay } from "./hash-overlay.ts";
-import { keyHash } from "./key-hash.ts";
+import { HashOverlay, keyHash } from "./hash-overlay.ts";
 import { BELOW_ABSENT, OperationLog } from "./operation-log.ts";
 import { NONE } from "./overlay.ts";
 

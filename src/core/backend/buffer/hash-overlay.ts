@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { freeBytes } from "../../../base/free-bytes.ts";
-import { keyHash } from "./key-hash.ts";
 import { NumberList } from "./number-list.ts";
 import { BELOW_PRESENT, BELOW_UNKNOWN, type OperationLog } from "./operation-log.ts";
 import { compareKey, NONE, type Overlay, type OverlayCursor } from "./overlay.ts";
@@ -146,4 +145,15 @@ export class HashOverlay implements Overlay {
     freeBytes(this.#oldSlots);
     this.#oldSlots = undefined;
   }
+}
+
+/**
+ * A 32-bit hash of bytes in a buffer: FNV-1a with a final mix. Every byte counts, since keys often
+ * differ only in the middle.
+ */
+export function keyHash(buffer: Uint8Array, start: number, end: number): number {
+  let hash = (0x811c9dc5 ^ (end - start)) | 0;
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ (buffer[at] as number), 0x01000193);
+  hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);
+  return hash ^ (hash >>> 13);
 }

@@ -6,7 +6,7 @@
 // So only a writer thread (`lmdb-writer.ts`) calls LMDB to change the file, and only after `../pages`
 // has verified the pages that LMDB will follow. The main thread (`lmdb-backend.ts`) sends it the write
 // buffer through `writer-link.ts`. It uses LMDB only for read transactions, which keep pages from being
-// reused, and reads the pages itself. Creation (`create.ts`) and defragmentation (`compaction.ts`) build
+// reused, and reads the pages itself. Creation (`lmdb-backend.ts`) and defragmentation (`compaction.ts`) build
 // the file under another name, so that a crash leaves a complete store.
 //
 // `environment.ts` is the only file that imports the package, and lists what we rely on.

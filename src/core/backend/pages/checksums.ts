@@ -5,7 +5,7 @@
 // Only the writer thread changes them, and only for pages that no reader's state contains: a page
 // keeps its checksum for as long as it keeps its bytes.
 
-import { addressSpaceBytesMax } from "../../../base/address-space.ts";
+import { readFileSync } from "node:fs";
 import { xxh64Low } from "../../../base/xxh64.ts";
 import { corruptPage } from "../corruption.ts";
 import { FIRST_TREE_PAGE, PAGE_BYTES, STATE_BYTES } from "./format.ts";
@@ -158,4 +158,14 @@ export function verifiedFile(file: StoreBytes, checksums: PageChecksums): StoreB
       return length;
     },
   };
+}
+
+/** The limit that `ulimit -v` or `LimitAS=` has set; infinite without one, or outside Linux. */
+function addressSpaceBytesMax(): number {
+  try {
+    const limits = readFileSync("/proc/self/limits", "latin1");
+    return Number(/^Max address space +(\d+)/m.exec(limits)?.[1] ?? Number.POSITIVE_INFINITY);
+  } catch {
+    return Number.POSITIVE_INFINITY;
+  }
 }

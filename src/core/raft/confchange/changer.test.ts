@@ -2,6 +2,7 @@
 
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { restoreState } from "../configuration.ts";
 import { describeTrackedConfig, formatConfChanges } from "../describe.ts";
 import { parseConfChanges } from "../testing/parse-conf-changes.ts";
 import {
@@ -11,7 +12,6 @@ import {
 } from "../tracker/progress-tracker.ts";
 import { type ConfChangeSingle, ConfChangeType } from "../types.ts";
 import { applyChange, changeSimply, enterJoint, leaveJoint } from "./changer.ts";
-import { restoreState } from "./restore.ts";
 
 const START = {
   lastIndex: 20,

@@ -9,6 +9,8 @@ import { GrpcCode, type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import type { Cancel, Timers } from "../../../base/contracts/timers.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { WireWriter } from "../../../base/wire-writer.ts";
+import { SlicedRange } from "../../../core/apply/index.ts";
+import type { MvccStore } from "../../../core/mvcc/index.ts";
 import { SMALL_RESPONSE_BYTES, type StreamCall, type StreamListener } from "../../h2/index.ts";
 import type { ReplicaHandle } from "../../replica/index.ts";
 import type { Access } from "../auth/access.ts";
@@ -19,8 +21,10 @@ import type { SlowRequests } from "../slow-requests.ts";
 import { writePairs, writeRangeEnd } from "./kv-encoding.ts";
 import type { LongReads, StoreReads } from "./long-reads.ts";
 import { type RangeChunk, RangeChunks } from "./range-chunks.ts";
-import { SortedChunks } from "./sorted-chunks.ts";
 import { checkRange } from "./validate.ts";
+
+/** Keys visited in one step: less than a millisecond. */
+const ROWS_PER_STEP = 1000;
 
 const TAG_RANGE_RESPONSE = 0x0a;
 /** Room for an answer's header and end, and for the tag and the length of each pair. */
@@ -278,4 +282,43 @@ function checkStreamable(request: RangeRequest): RpcError | undefined {
 
 function unimplemented(message: string): RpcError {
   return { code: GrpcCode.unimplemented, message };
+}
+
+/** A range that is not in the order of its keys: read and sorted as a whole, then split. */
+class SortedChunks {
+  readonly #range: SlicedRange;
+  readonly #bytesWanted: number;
+  #sent = 0;
+
+  constructor(store: MvccStore, request: RangeRequest, bytesWanted: number) {
+    this.#range = new SlicedRange(store, request);
+    this.#bytesWanted = bytesWanted;
+  }
+
+  /** Does one step: returns the next chunk, nothing yet, or that the revision was compacted. */
+  step(): RangeChunk | "compacted" | undefined {
+    const { result } = this.#range;
+    if (result === undefined) {
+      this.#range.step(ROWS_PER_STEP);
+      return undefined;
+    }
+    if (result.kind === "error") return "compacted";
+    const { kvs, projection, count, more } = result;
+    const from = this.#sent;
+    for (let bytes = 0; this.#sent < kvs.length && bytes < this.#bytesWanted; this.#sent++) {
+      const kv = kvs[this.#sent];
+      if (kv !== undefined) bytes += kv.end - kv.start;
+    }
+    const last = this.#sent < kvs.length ? undefined : { count, more };
+    return { kvs: kvs.slice(from, this.#sent), projection, last };
+  }
+
+  /** See `SlicedRange`. */
+  takeHeldBytes(): number {
+    return this.#range.takeHeldBytes();
+  }
+
+  close(): void {
+    this.#range.close();
+  }
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { ByteRate } from "../../../base/byte-rate.ts";
 import type { Clock } from "../../../base/contracts/clock.ts";
 import type { Logger } from "../../../base/contracts/logger.ts";
 import { pause, type Timers } from "../../../base/contracts/timers.ts";
@@ -13,8 +12,14 @@ import type { SnapshotObserver } from "../peer-metrics.ts";
 import type { PeerClient } from "../peer-request.ts";
 import type { Transport } from "../transport.ts";
 import { takesPageSnapshots } from "./page-format.ts";
-import { repeatedSnapshotsLog } from "./repeated-snapshots-log.ts";
 import { postSnapshot, type StateStream } from "./snapshot-post.ts";
+
+const SERIES_LENGTH = 3;
+/** A longer pause between two transfers ends a series. It allows for installing a large snapshot. */
+const PAUSE_MS_MAX = 600_000;
+
+/** After a pause, at most this much may be made up for. */
+const MADE_UP_MS_MAX = 50;
 
 const CALLER = "peers/state/snapshot-sender.ts";
 /** Snapshots sent concurrently: each keeps a view of the store open, and takes its time. */
@@ -116,4 +121,36 @@ export class SnapshotSender {
   stop(): void {
     this.#stop.abort();
   }
+}
+
+/** Limits the bytes per second over all callers. */
+export class ByteRate {
+  readonly #bytesPerMs: number;
+  #nextMs = Number.NEGATIVE_INFINITY;
+
+  constructor(bytesPerSecond: number) {
+    this.#bytesPerMs = bytesPerSecond / 1000;
+  }
+
+  /** How many milliseconds these bytes have to wait, by any monotonic clock. */
+  take(bytes: number, nowMs: number): number {
+    const startMs = Math.max(this.#nextMs, nowMs - MADE_UP_MS_MAX);
+    this.#nextMs = startMs + bytes / this.#bytesPerMs;
+    return Math.max(0, startMs - nowMs);
+  }
+}
+
+/** Returns a function for each completed transfer, which warns once of a series to the same member. */
+export function repeatedSnapshotsLog(logger: Logger) {
+  const series = new Map<bigint, { readonly length: number; readonly endMs: number }>();
+  return (to: bigint, startMs: number, endMs: number): void => {
+    for (const [id, last] of series) if (startMs - last.endMs > PAUSE_MS_MAX) series.delete(id);
+    const length = (series.get(to)?.length ?? 0) + 1;
+    series.set(to, { length, endMs });
+    if (length !== SERIES_LENGTH) return;
+    logger.log("warn", CALLER, "a member needs one Raft snapshot after another", {
+      "remote-peer-id": hexId(to),
+      fix: "unless it keeps restarting, it cannot catch up with the writes: reduce them, or raise --snapshot-catchup-entries",
+    });
+  };
 }

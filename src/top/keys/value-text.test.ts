@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import type { Row } from "../row.ts";
-import { colouredJson, colouredYaml } from "./value-colours.ts";
+import { colouredJson, colouredYaml } from "./value-text.ts";
 
 /** Each coloured part with the first letter of its colour. */
 function told(spans: Row): string {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import type { Logger } from "../../../base/contracts/logger.ts";
-import { openMemoryBackend } from "../../../core/backend/index.ts";
-import { MvccStore } from "../../../core/mvcc/index.ts";
-import { logLargeLeases } from "./large-leases-log.ts";
+import type { Logger } from "../../base/contracts/logger.ts";
+import { openMemoryBackend } from "../../core/backend/index.ts";
+import { MvccStore } from "../../core/mvcc/index.ts";
+import { logLargeLeases } from "./member-jobs.ts";
 
 /** Lease 1 has 100 keys of 20 bytes, whose revoke needs 72,000 bytes. The other 39 have one key each. */
 function search(bytesMax: number) {

@@ -2,7 +2,7 @@
 
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { StreamIndex } from "./stream-index.ts";
+import { StreamIndex } from "./stream-table.ts";
 
 describe("a stream index", () => {
   test("finds, counts and lists what a map would", async () => {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { failedCleanupLog } from "./lock-log.ts";
+import { failedCleanupLog } from "./endpoint.ts";
 
 test("failed cleanups are logged once a minute, with their client", () => {
   let nowMs = 0;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { perfVerdict } from "./check-perf.ts";
+import { perfVerdict } from "./perf.ts";
 
 const good = { seconds: 60, count: 8900, slowest: 0.13, deviation: 0.0096, errors: new Map() };
 

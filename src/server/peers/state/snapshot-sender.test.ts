@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { ByteRate } from "./byte-rate.ts";
+import { ByteRate, repeatedSnapshotsLog } from "./snapshot-sender.ts";
 
 /** Sends pieces one after another, each at its permitted time; returns when the last was sent. */
 function send(rate: ByteRate, pieces: number, bytes: number, fromMs: number): number {
@@ -31,4 +31,22 @@ test("two who send share the rate", () => {
   const rate = new ByteRate(1_000_000);
   send(rate, 500, 1000, 0);
   expect(send(rate, 501, 1000, 0)).toBeCloseTo(950);
+});
+
+test.each([
+  ["two in a row", "aa", 1, []],
+  ["one for each member", "abc", 1, []],
+  ["long pauses", "aaaa", 11, []],
+  ["a long series", "aaaaaaa", 9, ["a"]],
+])("snapshots of 20 minutes: %s", (_, receivers, pauseMinutes, expected) => {
+  const reported: unknown[] = [];
+  const sent = repeatedSnapshotsLog({
+    enabled: () => true,
+    log: (_level, _caller, _text, fields) => reported.push(fields?.["remote-peer-id"]),
+  });
+  for (const [at, id] of [...receivers].entries()) {
+    const startMs = at * (20 + pauseMinutes) * 60_000;
+    sent(BigInt(`0x${id}`), startMs, startMs + 20 * 60_000);
+  }
+  expect(reported).toEqual(expected);
 });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { readRawLine } from "./raw-line.ts";
+import { readRawLine } from "./terminal.ts";
 
 function typed(text: string, encoding: BufferEncoding = "utf8"): string | undefined {
   const bytes = [...Buffer.from(text, encoding)];

@@ -2,7 +2,7 @@
 
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { OrderedMap } from "./ordered-map.ts";
+import { OrderedMap } from "./memory.ts";
 
 describe("the ordered map", () => {
   it("agrees with a sorted copy of a plain map", async () => {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { mixedClusterLog } from "./mixed-cluster-log.ts";
+import { mixedClusterLog } from "./base.ts";
 
 test.each([
   ["3.6.0", "txn", "compacted", 1],

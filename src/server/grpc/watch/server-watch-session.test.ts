@@ -2,7 +2,7 @@
 
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { splitFields } from "./watch-fragment.ts";
+import { splitFields } from "./server-watch-session.ts";
 
 const FLAG_BYTES = 2;
 

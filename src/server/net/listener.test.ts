@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { listenAddress } from "./listen-address.ts";
+import { listenAddress } from "./listener.ts";
 
 test.each([
   ["0.0.0.0", {}],
