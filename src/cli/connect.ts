@@ -63,7 +63,7 @@ export interface SessionOptions {
  * Completes the flags from the environment, a client file or a context.
  * @throws {CommandFailure} for a conflict, an unknown format, or an unusable file
  */
-export function readSurroundings(
+export function readCallSettings(
   call: Call,
   { claimed = [], ignoresCurrentContext = false }: SessionOptions = {},
 ): Pick<Session, "format" | "context"> {
@@ -103,7 +103,7 @@ export async function openTimedSession(
  */
 export async function openSession(call: Call, options: SessionOptions = {}): Promise<Session> {
   const { values, terminal } = call;
-  const { format, context } = readSurroundings(call, options);
+  const { format, context } = readCallSettings(call, options);
   const hex = values.bool("hex");
   const isForPerson = isInteractive(call);
   const printOptions = { hex, valueOnly: options.valueOnly ?? false, isQuoted: isForPerson };

@@ -60,7 +60,7 @@ const INTENDED: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 /** The environment of a run. */
-export interface Surroundings {
+export interface ProgramIo {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly terminal: Terminal;
 }
@@ -72,14 +72,14 @@ export interface Surroundings {
 export async function runProgram(
   program: Program,
   words: readonly string[],
-  surroundings: Surroundings,
+  io: ProgramIo,
 ): Promise<number> {
-  const { terminal } = surroundings;
+  const { terminal } = io;
   const [first = "", ...others] = words;
   if (first === "__complete" || first === "__completeNoDesc") {
     const { answerCompletion } = await import("./ctl/complete.ts");
     const described = first === "__complete";
-    return answerCompletion(program, others, { ...surroundings, described });
+    return answerCompletion(program, others, { ...io, described });
   }
   const { command, rest } = findCommand(program, words);
   const flags = allFlags(program, command);
@@ -94,7 +94,7 @@ export async function runProgram(
   if (stray !== undefined)
     return unknownCommand(program, command?.words ?? [], rest[stray] ?? "", terminal);
   const parsed = parseFlags(rest, flags);
-  if (!parsed.ok) return misused(program, command, parsed.error, surroundings);
+  if (!parsed.ok) return misused(program, command, parsed.error, io);
   const { values, positional, countAtDash } = parsed.words;
   // The search for a command ends at `--`.
   if (command?.run === undefined && program.isExact !== true && positional[0] !== undefined)
@@ -105,8 +105,8 @@ export async function runProgram(
   }
   const { run } = command;
   const reporter = new CommandReporter(terminal, values);
-  const call = { values, positional, countAtDash, words, program, reporter, ...surroundings };
-  return runAction(program, command, surroundings, async () => {
+  const call = { values, positional, countAtDash, words, program, reporter, ...io };
+  return runAction(program, command, io, async () => {
     if (program.isExact !== true) rejectIgnoredInput(command, call);
     return reporter.exitCode(await run(call));
   });
@@ -115,10 +115,10 @@ export async function runProgram(
 async function runAction(
   program: Program,
   command: Command,
-  surroundings: Surroundings,
+  io: ProgramIo,
   action: () => Promise<number>,
 ): Promise<number> {
-  const { terminal } = surroundings;
+  const { terminal } = io;
   try {
     return await action();
   } catch (error) {
@@ -126,12 +126,12 @@ async function runAction(
       throw new Error(`${command.words.join(" ")}: internal error`, { cause: error });
     }
     if (error instanceof UsageFailure) {
-      return misused(program, command, error.message, surroundings);
+      return misused(program, command, error.message, io);
     }
     if (error.message !== "") {
       // A message may repeat an argument, or a name from a file or a server.
       const text = program.isExact ? error.message : printableLines(encodeText(error.message));
-      terminal.error(`${errorWord(program, surroundings)} ${text}\n`);
+      terminal.error(`${errorWord(program, io)} ${text}\n`);
     }
     if (isPersonHelped(program, terminal)) {
       (await import("./failures/advice.ts")).tellAdviceOn(terminal, error);
@@ -141,7 +141,7 @@ async function runAction(
 }
 
 /** How errors begin. */
-function errorWord(program: Program, { environment, terminal }: Surroundings): string {
+function errorWord(program: Program, { environment, terminal }: ProgramIo): string {
   return isPersonHelped(program, terminal) ? inColour("red", "Error:", environment) : "Error:";
 }
 
@@ -149,10 +149,10 @@ async function misused(
   program: Program,
   command: Command | undefined,
   text: string,
-  surroundings: Surroundings,
+  io: ProgramIo,
 ): Promise<number> {
-  const { terminal } = surroundings;
-  const error = `${errorWord(program, surroundings)} ${text}\n`;
+  const { terminal } = io;
+  const error = `${errorWord(program, io)} ${text}\n`;
   if (isPersonHelped(program, terminal)) {
     const path = [program.name, ...(command?.words ?? [])].join(" ");
     terminal.error(

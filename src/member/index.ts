@@ -3,6 +3,15 @@
 // The fixed properties of a member: its identity, its paths, and the first log of its cluster. The
 // server uses them to found members, the offline program to restore them.
 
+export {
+  branchPointPath,
+  branchPointRecordName,
+  decodeBranchPoint,
+  isBranchPointRecord,
+  type RecordedBranchPoint,
+  readBranchPoint,
+  writeBranchPoint,
+} from "./branch-point.ts";
 export { type DataPaths, dataPaths, recorderPaths } from "./data-paths.ts";
 export {
   bootstrapCluster,
@@ -14,12 +23,3 @@ export {
 } from "./identity.ts";
 export { positionInLog } from "./log-position.ts";
 export { isMarkedOutvoted, OUTVOTED_TEXT, outvotedError } from "./outvoted.ts";
-export {
-  decodeOrigin,
-  isOriginRecord,
-  originPath,
-  originRecordName,
-  type RecordedOrigin,
-  readOrigin,
-  writeOrigin,
-} from "./timeline-origin.ts";

@@ -25,7 +25,7 @@ import type { DirectoryFormat, RestoreNote } from "./build/restore-build.ts";
 import { refuseUsed, storeAt } from "./build/store-database.ts";
 import type { StorageVersion } from "./build/version-edits.ts";
 import { rejectEncoded, rejectPipe } from "./database/unsupported-file.ts";
-import type { Plan } from "./recover/choose-recovery.ts";
+import type { Plan } from "./repair/choose-repair.ts";
 import { leftIn, UnfinishedDirectory } from "./unfinished-directory.ts";
 
 export { bumpAbove, REVISIONS_AHEAD } from "../core/archive/index.ts";

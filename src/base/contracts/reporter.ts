@@ -6,12 +6,12 @@
  */
 export interface Reporter {
   /** A fact that the user may ignore without harm. */
-  notice(text: string): void;
+  note(text: string): void;
   /**
    * Going on may do harm, or give a wrong result. Call this before anything has changed.
    * @throws {OperatingError} unless there is no text, or the user has chosen to go on
    */
-  doubt(...texts: readonly string[]): void;
+  refuseUnlessForced(...texts: readonly string[]): void;
   /** The result is delivered, and lacks this. */
-  lack(text: string): void;
+  reportIncomplete(text: string): void;
 }

@@ -70,7 +70,7 @@ export function applyConnection(
     throw badArguments(
       `${bypassed.text}, and nothing else names a cluster. To use the context, remove that setting; for another cluster, add --endpoints`,
     );
-  if (!bypassed.isOnCommandLine) call.reporter.notice(bypassed.text);
+  if (!bypassed.isOnCommandLine) call.reporter.note(bypassed.text);
   return undefined;
 }
 
@@ -169,7 +169,7 @@ function applyContext(call: Call, name: string): void {
     throw badArguments(`the context ${name} is used whole, and --${other} ${rule}`);
   }
   if (settings.has("password") && process.platform !== "win32" && statSync(path).mode & 0o044)
-    call.reporter.notice(
+    call.reporter.note(
       `other users can read the password in ${escapeForTerminal(path)}: use chmod 600`,
     );
   const password = contextPassword(environment);
@@ -190,7 +190,7 @@ function applyClientFile(call: Call, path: string, applyVariables: ApplyVariable
     const overridden = ["endpoints", CLIENT_CONFIG, ...settings.keys()].map(variableName);
     const lost = connectionVariables(environment).filter((name) => !overridden.includes(name));
     if (lost.length > 0)
-      call.reporter.notice(
+      call.reporter.note(
         `ignoring ${lost.join(", ")}: ${foreign} names another cluster than ${file}`,
       );
   } else if (foreign !== undefined) {

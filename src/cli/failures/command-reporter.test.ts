@@ -13,15 +13,15 @@ function reporterOf(force?: boolean) {
 }
 
 test("a doubt ends the command, and names --force only if the command has it", () => {
-  expect(() => reporterOf(false).reporter.doubt("a", "b")).toThrow(
+  expect(() => reporterOf(false).reporter.refuseUnlessForced("a", "b")).toThrow(
     "a\nError: b\nNothing was changed; --force goes on anyway.",
   );
-  expect(() => reporterOf().reporter.doubt("a")).toThrow("a\nNothing was changed.");
+  expect(() => reporterOf().reporter.refuseUnlessForced("a")).toThrow("a\nNothing was changed.");
 });
 
 test("--force prints each doubt that it overrides", () => {
   const { reporter, printed } = reporterOf(true);
-  reporter.doubt("a", "b");
+  reporter.refuseUnlessForced("a", "b");
   expect(printed).toEqual(["Overridden by --force: a\n", "Overridden by --force: b\n"]);
   expect(reporter.exitCode(0)).toBe(0);
 });
@@ -30,13 +30,13 @@ test("a lack gives exit code 7, also with --force, and reaches the output", () =
   const { reporter, printed } = reporterOf(true);
   const written: (readonly string[])[] = [];
   reporter.output = { flush: () => {}, writeLacks: (texts) => void written.push(texts) };
-  reporter.lack("a");
+  reporter.reportIncomplete("a");
   expect(reporter.exitCode(0)).toBe(7);
   expect([written, printed]).toEqual([[["a"]], ["Incomplete: a\n"]]);
 });
 
 test("lacks beyond the limit are counted", () => {
   const { reporter } = reporterOf();
-  for (let count = 0; count < 103; count++) reporter.lack("a");
+  for (let count = 0; count < 103; count++) reporter.reportIncomplete("a");
   expect(reporter.lacks.slice(99)).toEqual(["a", "and 3 more"]);
 });

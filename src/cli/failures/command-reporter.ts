@@ -37,11 +37,11 @@ export class CommandReporter implements Reporter {
     return more > 0 ? [...this.#lacks, `and ${more} more`] : this.#lacks;
   }
 
-  notice(text: string): void {
+  note(text: string): void {
     this.#print("Warning", text);
   }
 
-  doubt(...texts: readonly string[]): void {
+  refuseUnlessForced(...texts: readonly string[]): void {
     if (texts.length === 0) return;
     if (this.#values.ownBool("force")) {
       for (const text of texts) this.#print("Overridden by --force", text);
@@ -51,7 +51,7 @@ export class CommandReporter implements Reporter {
     throw new OperatingError(`${texts.join("\nError: ")}\nNothing was changed${advice}.`);
   }
 
-  lack(text: string): void {
+  reportIncomplete(text: string): void {
     if (this.#lackCount++ < LACKS_MAX) this.#lacks.push(text);
   }
 

@@ -60,15 +60,15 @@ export function applySettings(values: FlagValues, settings: Settings, path: stri
 
 /**
  * The settings of a client file, with absolute paths.
- * @param origin what has named the file, for the error
+ * @param namedBy what has named the file, for the error
  * @throws {CommandFailure} if the file is unusable
  */
-export function readSettings(path: string, origin = `--${CLIENT_CONFIG}`): Settings {
+export function readSettings(path: string, namedBy = `--${CLIENT_CONFIG}`): Settings {
   let settings: Readonly<Record<string, unknown>>;
   try {
     settings = readJsonObject(path);
   } catch (error) {
-    throw badArguments(`${origin}: ${errorText(error)}`);
+    throw badArguments(`${namedBy}: ${errorText(error)}`);
   }
   return settingsIn(path, settings);
 }

@@ -26,7 +26,7 @@ export function withArchivedKeys<T>(
   return archiveReader(call)(async (archive) => {
     const { notices } = await archive.open(source);
     await archive.requireExact(source.target, source.flag ?? "--at", { range });
-    for (const text of [...notices, ...otherTimelines(source)]) call.reporter.notice(text);
+    for (const text of [...notices, ...otherTimelines(source)]) call.reporter.note(text);
     return work(archive);
   });
 }

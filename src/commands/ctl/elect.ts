@@ -49,18 +49,18 @@ async function run(call: Call): Promise<number> {
     const lease = await openLeaseSession(client, TTL_SECONDS, session.options.dialTimeoutMs);
     // Until here there is nothing to clean up, and an interrupt just ends the program.
     const stop = catchStopSignals();
-    const around = { call, session, client, lease, stop };
+    const election = { call, session, client, lease, stop };
     try {
       return proposal === undefined
-        ? await listenTo(name, around)
-        : await stand({ name, proposal }, around);
+        ? await listenTo(name, election)
+        : await stand({ name, proposal }, election);
     } finally {
       stop.release();
     }
   });
 }
 
-interface Surroundings {
+interface ElectionSession {
   readonly call: Call;
   readonly session: Session;
   readonly client: Client;
@@ -68,8 +68,8 @@ interface Surroundings {
   readonly stop: StopSignals;
 }
 
-async function listenTo(name: ByteText, around: Surroundings): Promise<number> {
-  const { call, session, client, stop } = around;
+async function listenTo(name: ByteText, election: ElectionSession): Promise<number> {
+  const { call, session, client, stop } = election;
   for await (const leader of observe(client, name, stop.signal)) {
     printAnswer(call.terminal, session.format, session.printer.get, leader);
   }
@@ -79,7 +79,7 @@ async function listenTo(name: ByteText, around: Surroundings): Promise<number> {
 
 async function stand(
   candidate: { readonly name: ByteText; readonly proposal: ByteText },
-  { call, session, client, lease, stop }: Surroundings,
+  { call, session, client, lease, stop }: ElectionSession,
 ): Promise<number> {
   const leadership = await campaign(client, lease.id, candidate, stop.signal);
   const options = { signal: stop.signal, repeatable: true };

@@ -14,9 +14,9 @@ import { longWork } from "../../cli/util/long-work.ts";
 import { reading } from "../../cli/util/reading.ts";
 import { memberPasses } from "../../cli/util/wal-location.ts";
 import type { RestoreNote } from "../../offline/build/restore-build.ts";
-import { chooseRecovery, type Recovery, votersOf } from "../../offline/recover/choose-recovery.ts";
-import { inspectDataDir, type Remains } from "../../offline/recover/inspect-data-dir.ts";
-import { type RecoverRequest, recover } from "../../offline/recover/recover.ts";
+import { chooseRepair, type Repair, votersOf } from "../../offline/repair/choose-repair.ts";
+import { inspectDataDir, type Remains } from "../../offline/repair/inspect-data-dir.ts";
+import { type RecoverRequest, recover } from "../../offline/repair/recover.ts";
 import type { Salvaged } from "../../offline/salvage/salvage-store.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { type PeerCredentials, probePeer } from "./recover/peer-probe.ts";
@@ -27,11 +27,11 @@ import {
   memberName,
   nextSteps,
   remainsText,
-} from "./recover/recovery-text.ts";
+} from "./recover/repair-text.ts";
 
 const ANSWER_MS_MAX = 2000;
 
-type Member = Recovery["members"][number];
+type Member = Repair["members"][number];
 
 export const recoverCluster = command({
   words: ["recover"],
@@ -68,11 +68,11 @@ async function run(call: Call): Promise<number> {
   const { values, terminal, reporter } = call;
   const credentials = peerCredentials(call);
   const all = await readRemains(call);
-  const best = chooseRecovery(new NodeDisk(), all, values.bool("salvage"));
+  const best = chooseRepair(new NodeDisk(), all, values.bool("salvage"));
   terminal.out(remainsText(all, best.members));
   const { members, source } = best;
   const dropped = droppedWrites(best);
-  reporter.doubt(
+  reporter.refuseUnlessForced(
     ...(await livingQuorum(votersOf(members), source.identity?.cluster, credentials)),
     ...dropped,
   );
@@ -89,7 +89,7 @@ async function run(call: Call): Promise<number> {
   );
   const made = `Recovered ${best.source.dataDir} to ${request.dataDir}, at revision ${revision}.`;
   terminal.out(`\n${made}\n${lossText(best, salvaged)}\n${nextSteps(best, old, request)}`);
-  for (const text of [...dropped, ...inexactKeys(best, salvaged)]) reporter.lack(text);
+  for (const text of [...dropped, ...inexactKeys(best, salvaged)]) reporter.reportIncomplete(text);
   return ExitCode.success;
 }
 
@@ -153,7 +153,7 @@ async function livingQuorum(
 }
 
 /** The member that the new one continues, if it is known. Flags can name another than the directory's. */
-function oldMember({ values }: Call, { members, source }: Recovery): Member | undefined {
+function oldMember({ values }: Call, { members, source }: Repair): Member | undefined {
   const [name, urls] = [values.text("name"), values.text("initial-advertise-peer-urls").split(",")];
   const own = members.find(({ id }) => id === source.identity?.member);
   const only = members.length === 1 ? members[0] : undefined;

@@ -17,7 +17,7 @@ import type { ClusterMembership, MemberChange } from "../membership/index.ts";
 import { KEYS_PER_STEP, type MvccStore, type StoredEvent, type WriteTxn } from "../mvcc/index.ts";
 import { refusedByAlarm } from "./alarm-gate.ts";
 import { ApplyContext } from "./apply-context.ts";
-import { type AuthChanged, executeAuth, type Origin } from "./auth.ts";
+import { type AuthChanged, type EntrySource, executeAuth } from "./auth.ts";
 import { checkpointLeases, grantLease, revokeLease } from "./lease.ts";
 import { Permissions } from "./permission.ts";
 import { executeRange } from "./range.ts";
@@ -62,7 +62,7 @@ function impossible(field: number): never {
   invariant(false, `the log holds a request (field ${field}) that this version cannot apply`);
 }
 
-const UNKNOWN_ORIGIN: Origin = { caller: NOBODY, index: 0 };
+const UNKNOWN_SOURCE: EntrySource = { caller: NOBODY, index: 0 };
 
 /**
  * Applies committed requests to the state: same requests, same state on every member. Events of
@@ -153,10 +153,10 @@ export class Applier {
   apply(
     request: Request,
     nowMs: number,
-    origin: Origin = UNKNOWN_ORIGIN,
+    source: EntrySource = UNKNOWN_SOURCE,
     responseBytesMax: number = Number.POSITIVE_INFINITY,
   ): ApplyResult {
-    let progress = this.begin(request, nowMs, origin, responseBytesMax);
+    let progress = this.begin(request, nowMs, source, responseBytesMax);
     while (progress.kind === "inProgress") progress = progress.step();
     return progress;
   }
@@ -168,11 +168,11 @@ export class Applier {
    *
    * @param responseBytesMax memory for the pairs in the result; 0 if no client waits for it
    */
-  begin(request: Request, nowMs: number, origin: Origin, responseBytesMax: number): Progress {
+  begin(request: Request, nowMs: number, source: EntrySource, responseBytesMax: number): Progress {
     const { counters } = this.#store;
     const before = counters.ranges;
     const context = new ApplyContext(this.#keysPerStep, responseBytesMax);
-    const begun = this.#execute(request, nowMs, origin, context);
+    const begun = this.#execute(request, nowMs, source, context);
     counters.entryRanges += counters.ranges - before;
     if ("kind" in begun) return this.#checked(begun, context);
     const result = this.#step(begun, context);
@@ -202,11 +202,11 @@ export class Applier {
   #execute(
     request: Request,
     nowMs: number,
-    origin: Origin,
+    source: EntrySource,
     context: ApplyContext,
   ): ApplyResult | Steps<ApplyResult> {
     const refusal =
-      refusedByAlarm(this.alarms, request) ?? this.permissions.refusalOf(request, origin.caller);
+      refusedByAlarm(this.alarms, request) ?? this.permissions.refusalOf(request, source.caller);
     if (refusal !== undefined) return failed(refusal);
     if (this.#quota?.hasRoomFor(spaceCost(request)) === false) this.#isOverQuota = true;
     switch (request.kind) {
@@ -254,7 +254,7 @@ export class Applier {
       case "unsupported":
         return impossible(request.field);
       default:
-        return executeAuth(this.auth, request, origin, nowMs, this.#authChanged);
+        return executeAuth(this.auth, request, source, nowMs, this.#authChanged);
     }
   }
 

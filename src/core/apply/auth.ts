@@ -8,7 +8,7 @@ import type { Request } from "./request.ts";
 import { type AuthResult, type DoneResult, type ErrorResult, failed } from "./result.ts";
 
 /** Facts about the entry, besides its request. */
-export interface Origin {
+export interface EntrySource {
   readonly caller: Caller;
   /** The entry's index in the log. */
   readonly index: number;
@@ -54,7 +54,7 @@ export function addsLongName(request: Request): boolean {
 export function executeAuth(
   auth: AuthStore,
   request: AuthRequest,
-  { caller, index }: Origin,
+  { caller, index }: EntrySource,
   nowMs: number,
   changed?: AuthChanged,
 ): AuthResult | DoneResult | ErrorResult {

@@ -25,7 +25,7 @@ import {
 } from "./index.ts";
 
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
-const ORIGIN = { caller: NOBODY, index: 0 };
+const SOURCE = { caller: NOBODY, index: 0 };
 const LEASES = [1n, 2n];
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
@@ -124,7 +124,7 @@ test.each(sampleOf([1, 2, 3], 3))(
       const before = whole.view;
       const expected = whole.applier.apply(request, 0);
       const events: StoredEvent[] = [];
-      let progress = sliced.applier.begin(request, 0, ORIGIN, Number.POSITIVE_INFINITY);
+      let progress = sliced.applier.begin(request, 0, SOURCE, Number.POSITIVE_INFINITY);
       for (; progress.kind === "inProgress"; progress = progress.step()) {
         if (sliced.store.hasPartialWrite) interruptions++;
         events.push(...sliced.applier.takeEarlyEvents());
@@ -134,7 +134,7 @@ test.each(sampleOf([1, 2, 3], 3))(
       const wholeEvents = eventsOf(whole.applier.takeEvents());
       expect(eventsOf([...events, ...sliced.applier.takeEvents()])).toEqual(wholeEvents);
       const responseBytes = random.chance(50) ? 0 : 200;
-      const unanswered = silent.applier.apply(request, 0, ORIGIN, responseBytes);
+      const unanswered = silent.applier.apply(request, 0, SOURCE, responseBytes);
       expect(errorOf(unanswered)).toBe(errorOf(expected));
       expect(eventsOf(silent.applier.takeEvents())).toEqual(wholeEvents);
     }
@@ -160,9 +160,9 @@ test("ranges are read only for a client that waits, and only up to the limit", (
   const put = { requestPut: { key: Buffer.from("new") } };
   const success = [put, ...Array.from({ length: 20 }, () => ({ requestRange: ALL }))];
   const request: Request = { kind: "txn", txn: TxnRequest.decode(TxnRequest.encode({ success })) };
-  expect(applier.apply(request, 0, ORIGIN, 0)).toMatchObject({ kind: "txn", revision: 3 });
+  expect(applier.apply(request, 0, SOURCE, 0)).toMatchObject({ kind: "txn", revision: 3 });
   expect(store.counters.ranges).toBe(0);
-  expect(applier.apply(request, 0, ORIGIN, 20_000)).toEqual({
+  expect(applier.apply(request, 0, SOURCE, 20_000)).toEqual({
     kind: "responseTooLarge",
     storeRevision: 4,
     bytesMax: 20_000,
@@ -176,7 +176,7 @@ test("a count that is in progress when a delete begins is that of the previous r
   const request = { key: Buffer.from("k1"), rangeEnd: Buffer.from("l"), countOnly: true };
   const count = new SlicedRange(store, RangeRequest.create(request));
   count.step(1);
-  let progress = applier.begin(DELETE_ALL, 0, ORIGIN, 0);
+  let progress = applier.begin(DELETE_ALL, 0, SOURCE, 0);
   while (!store.hasPartialWrite && progress.kind === "inProgress") progress = progress.step();
   while (count.result === undefined) count.step(7);
   expect(count.result).toMatchObject({ count: 99, revision: 2 });
@@ -184,7 +184,7 @@ test("a count that is in progress when a delete begins is that of the previous r
 
 test("a commit waits for the end of an entry that has written", async () => {
   const { store, applier, backend, disk } = filled(100, 10);
-  let progress = applier.begin(DELETE_ALL, 0, ORIGIN, 0);
+  let progress = applier.begin(DELETE_ALL, 0, SOURCE, 0);
   while (!store.hasPartialWrite && progress.kind === "inProgress") progress = progress.step();
   backend.holdCommits();
   const committed = backend.commit();

@@ -61,7 +61,7 @@ export function keepsSegment({ oldest }: BucketPlan, { lastIndex }: Segment): bo
 export type MirrorState =
   /** An upload has failed. Retention runs first, since a full bucket accepts nothing until then. */
   | "mayBeFull"
-  /** The bucket lacks a backup or the origin's record. Nothing is deleted. */
+  /** The bucket lacks a backup or the branch point's record. Nothing is deleted. */
   | "uploading"
   /** The bucket lacks only older segments that the last comparison has found. Nothing is deleted. */
   | "backfilling"

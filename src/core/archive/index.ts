@@ -85,7 +85,7 @@ export {
   type TimelineId,
   timelineId,
 } from "./timeline-id.ts";
-export { CAUSES, type Origin, type TimelineSpan, TimelineSpans } from "./timeline-spans.ts";
+export { type BranchPoint, CAUSES, type TimelineSpan, TimelineSpans } from "./timeline-spans.ts";
 export {
   bumpAbove,
   isBumped,

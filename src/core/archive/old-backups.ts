@@ -8,7 +8,7 @@
 //   0.2.0    The timeline is the cluster ID, which a wiped or restored cluster keeps. A record has no
 //            fingerprint, and may have only a revision as its position. The backups of an earlier log
 //            are marked as superseded, but its segments differ only by their times.
-//   0.3.0    A timeline has no record of its origin.
+//   0.3.0    A timeline has no record of its branch point.
 //   0.8.0    Members rejected long names of users and roles: see `SegmentBody.rejectsLongNames`.
 
 import { generationOf, type TimelineId, timelineId } from "./timeline-id.ts";

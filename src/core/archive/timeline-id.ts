@@ -43,7 +43,7 @@ export function nextTimeline(
   return timelineId(clusterOf(timeline), generation, tag);
 }
 
-/** Whether a member of `ancestor` reaches this ID by forks alone. It needs no record of an origin. */
+/** Whether a member of `ancestor` reaches this ID by forks alone. It needs no record of a branch point. */
 export function isForkOf(timeline: TimelineId, ancestor: TimelineId): boolean {
   const forks = generationOf(timeline) - Math.max(generationOf(ancestor), EMPTY_GENERATION);
   if (forks < 1 || forks > FORKS_MAX) return false;

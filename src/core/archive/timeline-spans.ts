@@ -7,7 +7,7 @@ import type { TimelineId } from "./timeline-id.ts";
 export const CAUSES = ["bootstrapped", "restored", "forced", "forked"] as const;
 
 /** How a timeline began, as recorded at that moment. */
-export interface Origin {
+export interface BranchPoint {
   readonly cause: (typeof CAUSES)[number];
   /** Undefined for a bootstrap, and for a snapshot that does not name its timeline. */
   readonly parent: TimelineId | undefined;
@@ -26,9 +26,9 @@ export interface TimelineSpan {
   /** The latest time of the files that end at `lastIndex`. */
   readonly endMs: number;
   /** Undefined if an earlier release began it, or the files were copied without their records. */
-  readonly origin: Origin | undefined;
-  /** Also true if the record of its origin is only listed, since members may not read a bucket. */
-  readonly hasOrigin: boolean;
+  readonly branchPoint: BranchPoint | undefined;
+  /** Also true if the record of its branch point is only listed, since members may not read a bucket. */
+  readonly hasBranchPoint: boolean;
   /** The lowest and the highest revision are 0 if no file has a revision. */
   readonly lowestRevision: number;
   readonly highestRevision: number;
@@ -48,11 +48,11 @@ export class TimelineSpans {
   readonly #backups: Map<TimelineId | undefined, Backup[]>;
   readonly #spans = new Map<
     TimelineId,
-    Omit<TimelineSpan, "origin" | "hasOrigin" | "backupsMs" | "intervalMs">
+    Omit<TimelineSpan, "branchPoint" | "hasBranchPoint" | "backupsMs" | "intervalMs">
   >();
   readonly #listed: ReadonlySet<TimelineId>;
 
-  /** @param listed timelines that have a record of their origin, which `list` may not get */
+  /** @param listed timelines that have a record of their branch point, which `list` may not get */
   constructor(backups: readonly Backup[], listed: ReadonlySet<TimelineId> = new Set()) {
     this.#listed = listed;
     const byTime = backups.toSorted((a, b) => a.unixMs - b.unixMs);
@@ -68,14 +68,21 @@ export class TimelineSpans {
   }
 
   /** In the order in which they began. Within a second an unused one is first, so that it is replaced. */
-  list(origins: readonly (Origin & { readonly timeline: TimelineId | undefined })[]) {
+  list(branchPoints: readonly (BranchPoint & { readonly timeline: TimelineId | undefined })[]) {
     const spans = [...this.#spans.values()].map((span): TimelineSpan => {
-      const origin = origins.find(({ timeline }) => timeline === span.timeline);
+      const branchPoint = branchPoints.find(({ timeline }) => timeline === span.timeline);
       const backups = this.#backups.get(span.timeline) ?? [];
-      const firstMs = Math.min(span.firstMs, origin?.unixMs ?? Infinity);
+      const firstMs = Math.min(span.firstMs, branchPoint?.unixMs ?? Infinity);
       const backupsMs = backups.map(({ unixMs }) => unixMs);
-      const hasOrigin = origin !== undefined || this.#listed.has(span.timeline);
-      return { ...span, origin, hasOrigin, firstMs, backupsMs, intervalMs: intervalOf(backups) };
+      const hasBranchPoint = branchPoint !== undefined || this.#listed.has(span.timeline);
+      return {
+        ...span,
+        branchPoint,
+        hasBranchPoint,
+        firstMs,
+        backupsMs,
+        intervalMs: intervalOf(backups),
+      };
     });
     return spans.sort(
       (a, b) =>

@@ -2,11 +2,11 @@
 
 import { expect, test } from "vitest";
 import {
+  type BranchPoint,
   bumpAbove,
   highestTimeline,
   latestMeansOthers,
   nextTimeline,
-  type Origin,
   prunableFromMs,
   type Target,
   TimelineSpans,
@@ -67,7 +67,7 @@ test("a higher generation does not make a timeline the later one", () => {
   expect(after(["b.2.1", 48.75, 60, BUMP + 30, BUMP + 40])).toEqual(["b.2.1"]);
 });
 
-const RESTORED: Origin = {
+const RESTORED: BranchPoint = {
   cause: "restored",
   parent: OLD[0],
   index: 50,
@@ -75,7 +75,7 @@ const RESTORED: Origin = {
   unixMs: 105_000,
 };
 
-test.each<[string, Partial<Origin>, boolean]>([
+test.each<[string, Partial<BranchPoint>, boolean]>([
   ["the parent's last state", {}, true],
   ["an earlier state", { index: 40, revision: 40 }, false],
   ["the state of an idle parent that saved a later backup", { unixMs: 60_000 }, false],
@@ -85,14 +85,18 @@ test.each<[string, Partial<Origin>, boolean]>([
   ["a fork", { cause: "forked" }, false],
   ["nothing", { cause: "bootstrapped", parent: undefined, index: 0, revision: 1 }, false],
 ])("a timeline that began with %s: %j replaces the old one: %s", (_, change, isReplaced) => {
-  const origins = [{ ...RESTORED, ...change, timeline: "b.2.1" }];
+  const branchPoints = [{ ...RESTORED, ...change, timeline: "b.2.1" }];
   // Its clock may be behind.
   for (const unixMs of [0, 3_600_000]) {
     const files = [
       { timeline: OLD[0], unixMs: 100_000, index: 50, revision: 50 },
       { timeline: "b.2.1", unixMs, index: 9, revision: BUMP + 60 },
     ];
-    const spans = timelinesFor(new TimelineSpans(files).list(origins), { kind: "latest" }, NOW_MS);
+    const spans = timelinesFor(
+      new TimelineSpans(files).list(branchPoints),
+      { kind: "latest" },
+      NOW_MS,
+    );
     expect(spans.map(({ timeline }) => timeline).sort()).toEqual([
       ...(isReplaced ? [] : [OLD[0]]),
       "b.2.1",
@@ -102,8 +106,10 @@ test.each<[string, Partial<Origin>, boolean]>([
 
 test("a timeline in which no key was written is replaced immediately", () => {
   const files = [...saved("a.1.1", [100], 1n, 1), ...saved("b.2.1", [200])];
-  const origin = { ...RESTORED, timeline: "b.2.1", parent: undefined, unixMs: 200_000 };
-  expect(latestMeansOthers(new TimelineSpans(files).list([origin]), "b.2.1", NOW_MS)).toBe(false);
+  const branchPoint = { ...RESTORED, timeline: "b.2.1", parent: undefined, unixMs: 200_000 };
+  expect(latestMeansOthers(new TimelineSpans(files).list([branchPoint]), "b.2.1", NOW_MS)).toBe(
+    false,
+  );
 });
 
 /** One member's backups at these seconds, with a revision that is below that of `STOPPED`. */
@@ -129,8 +135,8 @@ test.each<[string, ReturnType<typeof saved>, boolean]>([
   ["has a clock that is ahead", saved("b.2.1", [2000 * DAY, 2000 * DAY + 10]), false],
 ])("a timeline that %s replaces one that has stopped: %$", (_, files, isReplaced) => {
   const timeline = files[0]?.timeline ?? "";
-  const origin = { ...RESTORED, timeline, parent: undefined, revision: 20, unixMs: 100_000 };
-  const spans = new TimelineSpans([...STOPPED, ...files]).list([origin]);
+  const branchPoint = { ...RESTORED, timeline, parent: undefined, revision: 20, unixMs: 100_000 };
+  const spans = new TimelineSpans([...STOPPED, ...files]).list([branchPoint]);
   expect(timelinesFor(spans, { kind: "latest" }, NOW_MS).map((span) => span.timeline)).toEqual([
     ...(isReplaced ? [] : ["a.1.1"]),
     timeline,
@@ -142,24 +148,24 @@ test.each<[string, ReturnType<typeof saved>, boolean]>([
 const [FIRST, SECOND, THIRD] = ["a.1.1", "b.2.1", "c.2.1"];
 const FORK = nextTimeline(FIRST);
 
-/** A timeline with a backup every ten seconds. An origin is at its first backup, unless it has a time. */
+/** A timeline with a backup every ten seconds. A branch point is at its first backup, unless it has a time. */
 function ran(
   timeline: string,
   first: number,
   last: number,
   revision: number,
-  origin?: Partial<Origin>,
+  branchPoint?: Partial<BranchPoint>,
 ) {
   const seconds = Array.from({ length: (last - first) / 10 + 1 }, (_, at) => first + 10 * at);
   const start = { ...RESTORED, timeline, index: 5, revision: 5, unixMs: 1000 * first };
   return {
     files: saved(timeline, seconds, 1n, revision),
-    origins: origin ? [{ ...start, ...origin }] : [],
+    branchPoints: branchPoint ? [{ ...start, ...branchPoint }] : [],
   };
 }
 
 const PRODUCTION = ran(FIRST, 0, 100, 50);
-/** It has no origin, and its first files have expired. */
+/** It has no branch point, and its first files have expired. */
 const MIGRATED = ran(FIRST, 80, 100, 50);
 const TRIAL = ran(SECOND, 50, 900, BUMP, {});
 const LAST_STATE = { index: 9, revision: 50 };
@@ -225,7 +231,7 @@ test.each<[string, ReturnType<typeof ran>[], string[]]>([
   ["a fork, and a recovery", [PRODUCTION, ran(FORK, 50, 90, 60, FORKED), RECOVERED], [THIRD]],
 ])("what latest can mean after %s", (_, lives, expected) => {
   const files = new TimelineSpans(lives.flatMap((each) => each.files));
-  const spans = files.list(lives.flatMap((each) => each.origins));
+  const spans = files.list(lives.flatMap((each) => each.branchPoints));
   const found = timelinesFor(spans, { kind: "latest" }, NOW_MS);
   expect(found.map(({ timeline }) => timeline)).toEqual(expected);
 });

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Which timeline a restore means, judged by the names of the files and the recorded origins.
+// Which timeline a restore means, judged by the names of the files and the recorded branch points.
 //
 // A directory or bucket can hold the files of several clusters: production, what it was before a restore,
 // a trial that was restored from it, or a copy of its disk. No file says which of them had the clients.
@@ -17,7 +17,7 @@
 
 import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
 import { EMPTY_GENERATION, generationOf, isForkOf, type TimelineId } from "./timeline-id.ts";
-import { isUnused, type Origin, secondOf, type TimelineSpan } from "./timeline-spans.ts";
+import { type BranchPoint, isUnused, secondOf, type TimelineSpan } from "./timeline-spans.ts";
 
 /** A cluster that began empty and has outlived another one by this long was no accident. */
 const ACCEPTED_AFTER_MS = 24 * 3_600_000;
@@ -58,11 +58,12 @@ export function latestMeansOthers(spans: readonly TimelineSpan[], own: TimelineI
   return timelinesFor(spans, { kind: "latest" }, nowMs).some(({ timeline }) => timeline !== own);
 }
 
-/** Segments without backups or a recorded origin matter only if their cluster may have run last. */
+/** Segments without backups or a recorded branch point matter only if their cluster may have run last. */
 function withoutLeftovers(spans: readonly TimelineSpan[]): TimelineSpan[] {
   const lastStartMs = spans.findLast(({ backupsMs }) => backupsMs.length > 0)?.firstMs ?? 0;
   return spans.filter(
-    (span) => span.backupsMs.length > 0 || span.origin !== undefined || span.lastMs >= lastStartMs,
+    (span) =>
+      span.backupsMs.length > 0 || span.branchPoint !== undefined || span.lastMs >= lastStartMs,
   );
 }
 
@@ -85,34 +86,36 @@ function areSidesOfFork({ timeline: one }: TimelineSpan, { timeline: other }: Ti
 
 /** Whether `other` is the earlier timeline, and saved a file after `span` began. */
 function beganBeside(span: TimelineSpan, other: TimelineSpan): boolean {
-  const { origin, firstMs } = span;
-  if (origin !== undefined)
+  const { branchPoint, firstMs } = span;
+  if (branchPoint !== undefined)
     return (
-      other.lastMs > origin.unixMs && (other.firstMs < origin.unixMs || mayBeParent(other, origin))
+      other.lastMs > branchPoint.unixMs &&
+      (other.firstMs < branchPoint.unixMs || mayBeParent(other, branchPoint))
     );
   // Retention can make production's first file later than a trial's, but only the trial has a bump.
   const isEarlier = other.firstMs < firstMs && other.highestRevision < span.lowestRevision;
   return isEarlier && secondOf(other.lastMs) > secondOf(firstMs);
 }
 
-/** A cluster from etcd has no origin, so once its first files have expired, only this shows it as earlier. */
-function mayBeParent(span: TimelineSpan, { cause, parent, revision }: Origin): boolean {
+/** A cluster from etcd has no branch point, so once its first files have expired, only this shows it as earlier. */
+function mayBeParent(span: TimelineSpan, { cause, parent, revision }: BranchPoint): boolean {
   if (parent !== undefined) return parent === span.timeline;
-  return cause === "restored" && !span.hasOrigin && had(span, revision);
+  return cause === "restored" && !span.hasBranchPoint && had(span, revision);
 }
 
-/** Whether a timeline began where another ended: by its recorded origin, or else by the times of the files. */
+/** Whether a timeline began where another ended: by its recorded branch point, or else by the times of the files. */
 function succeeds(
   next: TimelineSpan,
   old: TimelineSpan,
   byStart: readonly TimelineSpan[],
   { kind }: Target,
 ): boolean {
-  const { origin } = next;
+  const { branchPoint } = next;
   if (next === old || areSidesOfFork(next, old)) return false;
   if (kind === "latest" && next.highestRevision < old.highestRevision) return false;
-  if (origin !== undefined && continuesEnd(origin, old)) return true;
-  const mayUseTimes = origin === undefined || (kind === "time" && origin.cause !== "forked");
+  if (branchPoint !== undefined && continuesEnd(branchPoint, old)) return true;
+  const mayUseTimes =
+    branchPoint === undefined || (kind === "time" && branchPoint.cause !== "forked");
   return mayUseTimes && byStart.indexOf(next) > byStart.indexOf(old) && followsInTime(next, old);
 }
 
@@ -122,7 +125,7 @@ function succeeds(
  */
 function hasCarriedOn(next: TimelineSpan, old: TimelineSpan, nowMs: number): boolean {
   const savedMs = next.backupsMs.findLast((unixMs) => unixMs <= nowMs) ?? 0;
-  const aloneMs = savedMs - Math.max(old.lastMs, next.origin?.unixMs ?? 0);
+  const aloneMs = savedMs - Math.max(old.lastMs, next.branchPoint?.unixMs ?? 0);
   return (
     aloneMs >= CARRIED_ON_INTERVALS * (next.intervalMs ?? DEFAULT_INTERVAL_MS) &&
     savedMs - old.lastMs >= STOPPED_INTERVALS * (old.intervalMs ?? 0)
@@ -148,7 +151,7 @@ export function prunableFromMs(
  * Whether a timeline began with the last state of another, so that choosing it loses nothing, and need
  * not wait. An idle cluster shows only by the time of a later backup that it still runs.
  */
-function continuesEnd({ cause, parent, index, revision, unixMs }: Origin, old: TimelineSpan) {
+function continuesEnd({ cause, parent, index, revision, unixMs }: BranchPoint, old: TimelineSpan) {
   if (cause === "forked" || old.endMs > unixMs) return false;
   if (parent === old.timeline) return old.lastIndex <= index || old.highestRevision <= revision;
   const hasSameState = parent === undefined && old.highestRevision === revision;
@@ -161,7 +164,7 @@ function had({ lowestRevision, highestRevision }: TimelineSpan, revision: number
   return first <= revision && revision <= highestRevision;
 }
 
-/** For a target time, and for timelines without a recorded origin. */
+/** For a target time, and for timelines without a recorded branch point. */
 function followsInTime(next: TimelineSpan, old: TimelineSpan): boolean {
   const hasEnded = secondOf(old.lastMs) <= secondOf(next.firstMs);
   const hasOutlived = next.lastMs - old.lastMs > ACCEPTED_AFTER_MS;

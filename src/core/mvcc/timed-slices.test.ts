@@ -82,7 +82,7 @@ test("a slice of history ends by time, unless it is short", () => {
   expect(slow.eventsFrom(query).nextRevision).toBe(2 + 35);
 });
 
-test("history without a limit of rows is read whole, as the fingerprint of an origin needs", () => {
+test("history without a limit of rows is read whole, as the initial fingerprint needs", () => {
   const query = { from: 2, to: 200, eventsMax: 1000, rowsMax: Infinity, bytesMax: Infinity };
   expect(slow.eventsFrom(query).nextRevision).toBe(201);
 });

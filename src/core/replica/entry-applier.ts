@@ -281,8 +281,8 @@ export class EntryApplier<P extends Proposal> {
     const isAwaited = isOpen && proposal.waiter?.isGone !== true;
     if (isOpen && !isAwaited) this.abandonedProposals++;
     const beganMs = this.#nowMs;
-    const origin = { caller, index: entry.index };
-    const progress = applier.begin(request, beganMs, origin, isAwaited ? responseBytesMax : 0);
+    const source = { caller, index: entry.index };
+    const progress = applier.begin(request, beganMs, source, isAwaited ? responseBytesMax : 0);
     this.#continued({ entry, request, proposal, beganMs }, progress);
   }
 

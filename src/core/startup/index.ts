@@ -10,21 +10,21 @@
  */
 
 export { joinMistake } from "./join-mistake.ts";
-export {
-  compareEnds,
-  type EntryId,
-  endOf,
-  hasAllCommitted,
-  planRecovery,
-  type RecoveryPlan,
-} from "./recovery-plan.ts";
 export { areOthersQuorum, REJOIN_INTERVAL_SECONDS, REJOINS_PER_DAY_MAX } from "./rejoin.ts";
 export {
   canOthersServe,
   type RepairView,
   repairStep,
 } from "./repair.ts";
-export { isSameOrigin, restoredClusterId } from "./restore.ts";
+export {
+  compareEnds,
+  type EntryId,
+  endOf,
+  hasAllCommitted,
+  planRepair,
+  type RepairPlan,
+} from "./repair-plan.ts";
+export { isSameFingerprint, restoredClusterId } from "./restore.ts";
 export { isReplaced, startupStep } from "./startup.ts";
 export type { InitialCluster, LocalData, PeerReport, StartupStep } from "./startup-view.ts";
 export { needsWholeCheck } from "./store-check.ts";

@@ -10,7 +10,7 @@ export function restoredClusterId(etcdId: bigint, source: string | undefined, sh
   return source === undefined ? etcdId : initialMemberId([`${etcdId} `], source, sha1);
 }
 
-/** Whether two members may share a cluster. An origin is unknown for members that joined later. */
-export function isSameOrigin(one: string | undefined, other: string | undefined): boolean {
+/** Whether two members may share a cluster. The fingerprint is unknown for members that joined later. */
+export function isSameFingerprint(one: string | undefined, other: string | undefined): boolean {
   return one === undefined || other === undefined || one === other;
 }

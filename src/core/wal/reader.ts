@@ -7,7 +7,7 @@ import { RecordType, type SegmentName, type SnapshotMark, type SnapshotRecord } 
 import { LogCollector } from "./log-collector.ts";
 import { checkSequence, listSegments, segmentsFrom } from "./segments.ts";
 
-const ORIGIN: SnapshotMark = { index: 0, term: 0 };
+const LOG_START: SnapshotMark = { index: 0, term: 0 };
 
 /** Where reading ended, for a writer to continue. */
 export interface ReadEnd {
@@ -80,7 +80,11 @@ function snapshotNotFound(directory: string, start: SnapshotMark): WalError {
  * Reads the WAL after `start` without changing it, for tools. A torn tail ends the WAL without an
  * error.
  */
-export function readLog(disk: Disk, directory: string, start: SnapshotMark = ORIGIN): LogCollector {
+export function readLog(
+  disk: Disk,
+  directory: string,
+  start: SnapshotMark = LOG_START,
+): LogCollector {
   const log = new LogCollector(start);
   readAll(disk, directory, segmentsFrom(disk, directory, start.index), log);
   if (!log.startMatched) throw snapshotNotFound(directory, start);
@@ -156,7 +160,7 @@ function scanStates(
   segments: readonly SegmentName[],
   endsLog = true,
 ): LogCollector {
-  const log = new LogCollector(ORIGIN);
+  const log = new LogCollector(LOG_START);
   const take = (record: RecordCursor, file: string) => {
     if (record.type !== RecordType.entry) log.add(record, file);
   };

@@ -16,8 +16,8 @@ async function search(files: Readonly<Record<string, string>>, filter: AuditFilt
   const warn = (text: string): void => void warnings.push(text.replaceAll(`${directory}/`, ""));
   const ops: string[] = [];
   for await (const { op } of searchAudit([join(directory, "log")], filter, {
-    notice: warn,
-    lack: warn,
+    note: warn,
+    reportIncomplete: warn,
   }))
     ops.push(op);
   return { ops, warnings };

@@ -46,9 +46,9 @@ function isMatch({ unixMs, op, keys, fields }: AuditRecord, filter: AuditFilter)
 export function searchAudit(
   paths: readonly string[],
   filter: AuditFilter,
-  reporter: Pick<Reporter, "notice" | "lack">,
+  reporter: Pick<Reporter, "note" | "reportIncomplete">,
 ): AsyncGenerator<AuditRecord> {
-  const reportLack = (text: string): void => reporter.lack(text);
+  const reportLack = (text: string): void => reporter.reportIncomplete(text);
   /** The time of each member's last record, unless that was its stop. */
   const running = new Map<unknown, number>();
   const unread = new Set<unknown>();
@@ -86,8 +86,8 @@ export function searchAudit(
     const why = isWhole ? "" : ": earlier files were deleted, or are not next to it";
     const text = `the records of ${path} begin only at ${new Date(unixMs).toISOString()}${why}`;
     // Without a start, the search is for whatever has been kept.
-    if (filter.sinceMs === undefined) reporter.notice(text);
-    else reporter.lack(text);
+    if (filter.sinceMs === undefined) reporter.note(text);
+    else reporter.reportIncomplete(text);
   };
   const lacks = (what: string, { fields, unixMs }: AuditRecord, after?: AuditRecord): void =>
     gap(fields["member"], `lacks the ${what}, with the records`, unixMs, after?.unixMs);

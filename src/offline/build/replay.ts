@@ -11,8 +11,8 @@ import { importRows, replayRuns } from "../../member/conversion/index.ts";
 import { dataPaths } from "../../member/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { isOwnStore } from "../check/check-store.ts";
-import type { Plan } from "../recover/choose-recovery.ts";
-import type { FoundStore } from "../recover/inspect-data-dir.ts";
+import type { Plan } from "../repair/choose-repair.ts";
+import type { FoundStore } from "../repair/inspect-data-dir.ts";
 import { LostKeys } from "../salvage/lost-keys.ts";
 import { type Salvaged, salvageStore } from "../salvage/salvage-store.ts";
 

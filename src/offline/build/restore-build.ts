@@ -26,12 +26,12 @@ import { importRows } from "../../member/conversion/index.ts";
 import { CountedSource, type ReportProgress } from "../../member/conversion/progress.ts";
 import {
   bootstrapCluster,
+  branchPointPath,
   type DataPaths,
   encodeMetadata,
   type Founding,
   type InitialMember,
-  originPath,
-  writeOrigin,
+  writeBranchPoint,
 } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { systemClock } from "../../platform/system-clock.ts";
@@ -44,7 +44,7 @@ import {
 } from "../../recovery/files/index.ts";
 import type { ArchiveSource } from "../../recovery/read/choose-timeline.ts";
 import type { Replayed } from "../../recovery/read/replay-archive.ts";
-import type { Plan } from "../recover/choose-recovery.ts";
+import type { Plan } from "../repair/choose-repair.ts";
 import type { Salvaged } from "../salvage/salvage-store.ts";
 import { writeStoreDatabase } from "./store-database.ts";
 import type { StorageVersion } from "./version-edits.ts";
@@ -129,7 +129,7 @@ export async function buildRestored(
     const build = job.format === "go" ? buildGoDatabase : buildStore;
     checkOutcome(await build(disk, paths, source, options));
     founding = withClusterId(founding, file, { ...job, salt });
-    if (job.format === "etcdx") recordOrigin(disk, job, file, timeline);
+    if (job.format === "etcdx") recordBranchPoint(disk, job, file, timeline);
     tell(file, job, founding, note);
   } finally {
     file.close();
@@ -140,7 +140,7 @@ export async function buildRestored(
 }
 
 /** The new cluster copies this next to its backups, so that a later restore knows what it continues. */
-function recordOrigin(
+function recordBranchPoint(
   disk: Disk,
   job: RestoreJob,
   file: ByteSource,
@@ -156,7 +156,7 @@ function recordOrigin(
   // The parent's files were there before the restore, whatever its clock has shown.
   const endMs = archive?.catalog.timelines.find(({ timeline }) => timeline === parent)?.endMs ?? 0;
   const unixMs = Math.max(systemClock.unixMs(), endMs);
-  const origin = {
+  const branchPoint = {
     cause: "restored",
     timeline: undefined,
     parent,
@@ -164,7 +164,7 @@ function recordOrigin(
     revision,
     unixMs,
   } as const;
-  writeOrigin(disk, originPath(paths), origin);
+  writeBranchPoint(disk, branchPointPath(paths), branchPoint);
 }
 
 /** Members that were restored from different states get different IDs, and reject each other. */

@@ -3,7 +3,7 @@
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 
 /** The net effect of a change on one key. A terminating object does not exist. */
-export interface Touch {
+export interface KeyEffect {
   /** Of an object, such as `Deployment`; empty for another key. */
   readonly kind: string;
   readonly label: string;
@@ -48,7 +48,7 @@ export class Change {
   /** The namespaces of its objects, where an empty one is the cluster; or the prefixes of its keys. */
   readonly places = new Set<string>();
   /** By the key, as a binary string. */
-  readonly touches = new Map<string, Touch>();
+  readonly effects = new Map<string, KeyEffect>();
   /** The encrypted writes of other changes that this run of Helm may have made, if it keeps its values. */
   readonly nearby: { readonly name: string; readonly revision: number }[] = [];
   writes = 0;
@@ -72,7 +72,7 @@ export class Change {
 export type Verb = "created" | "changed" | "replaced" | "deleted";
 
 /** Undefined for a key that the change has created, and deleted again. */
-export function verbOf({ existed, exists, isReplaced }: Touch): Verb | undefined {
+export function verbOf({ existed, exists, isReplaced }: KeyEffect): Verb | undefined {
   if (existed) return !exists ? "deleted" : isReplaced ? "replaced" : "changed";
   return exists ? "created" : undefined;
 }

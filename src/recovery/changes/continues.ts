@@ -32,12 +32,12 @@ export function continues(change: Change, write: ObjectWrite, distance: Distance
   // Helm deletes too, and its encrypted Secrets have no author.
   if (change.author === HELM)
     return [HELM, DELETE, UNKNOWN].includes(author) && (isHere || (isClose && namespace === ""));
-  const touch = change.touches.get(name);
+  const effect = change.effects.get(name);
   if (change.author === DIRECT)
-    return author === DIRECT || (isClose && (touch !== undefined || author === UNKNOWN));
-  if (touch !== undefined)
+    return author === DIRECT || (isClose && (effect !== undefined || author === UNKNOWN));
+  if (effect !== undefined)
     return (
-      touch.existed && !touch.exists && (REPLACES.test(author) || (author === DIRECT && isClose))
+      effect.existed && !effect.exists && (REPLACES.test(author) || (author === DIRECT && isClose))
     );
   if (action === "deleted") {
     const isRelated = isAlike || namespace === "" || change.places.has("");

@@ -173,7 +173,7 @@ test("encrypted writes in another namespace join no run of Helm, but are noted t
   store.write(elsewhere("hook"), 10);
   store.write(secret(`${RECORD}1`, 3), 10);
   const [run] = store.changes;
-  expect([run?.touches.size, run?.nearby.map(({ revision }) => revision)]).toEqual([1, [3, 4, 7]]);
+  expect([run?.effects.size, run?.nearby.map(({ revision }) => revision)]).toEqual([1, [3, 4, 7]]);
 });
 
 test("a delete in another namespace does not make the edits there a part of the run", () => {

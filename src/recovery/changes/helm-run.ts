@@ -100,13 +100,13 @@ export class HelmRun {
     return this.#mayBeInHiddenHook(change) && this.hasMarked(write);
   }
 
-  #mayBeInHiddenHook({ touches }: Change): boolean {
-    return this.#mayHaveHiddenHook && touches.get(this.#record ?? "")?.existed === false;
+  #mayBeInHiddenHook({ effects }: Change): boolean {
+    return this.#mayHaveHiddenHook && effects.get(this.#record ?? "")?.existed === false;
   }
 
-  #hasOlderRecord({ touches }: Change): boolean {
+  #hasOlderRecord({ effects }: Change): boolean {
     const mayBeUndo = this.#deletedRelease === this.#release;
-    return !mayBeUndo && touches.get(this.#record ?? "")?.existed === true;
+    return !mayBeUndo && effects.get(this.#record ?? "")?.existed === true;
   }
 }
 

@@ -74,14 +74,14 @@ export async function listChanges(sources: WriteSources, query: ChangesQuery): P
   const inPeriod = all.filter(
     (line) => "text" in line || isInPeriod(line.first, line.last, line.lastMs),
   );
-  const changes = inPeriod.filter((line): line is Change => "touches" in line && !line.isRoutine);
+  const changes = inPeriod.filter((line): line is Change => "effects" in line && !line.isRoutine);
   const isProgram = listsAll ? () => false : programTest(changes);
   const programs = new Map<string, number>();
   const lines = inPeriod.filter((line) => {
     if ("text" in line) return true;
     if (!isWanted(line)) return false;
     if (isProgram(line)) programs.set(line.author, (programs.get(line.author) ?? 0) + 1);
-    else if (listsAll || [...line.touches.values()].some(verbOf)) return true;
+    else if (listsAll || [...line.effects.values()].some(verbOf)) return true;
     else routine += line.writes;
     return false;
   });
@@ -97,8 +97,8 @@ export async function listChanges(sources: WriteSources, query: ChangesQuery): P
 
 /** Changes without an author are counted by their object, and may be a person's, so the newest stays. */
 function programTest(changes: readonly Change[]): (change: Change) => boolean {
-  const writerOf = ({ author, touches }: Change) =>
-    author === UNKNOWN && touches.size === 1 ? `${author} ${[...touches.keys()]}` : author;
+  const writerOf = ({ author, effects }: Change) =>
+    author === UNKNOWN && effects.size === 1 ? `${author} ${[...effects.keys()]}` : author;
   const byWriter = Map.groupBy(changes, writerOf);
   return (change) => {
     const [{ author }, writer] = [change, writerOf(change)];
@@ -124,5 +124,5 @@ export async function latestChanges(sources: WriteSources & { readonly cluster: 
     listsAll: false,
     isWanted: () => true,
   });
-  return lines.filter((line) => "touches" in line);
+  return lines.filter((line) => "effects" in line);
 }

@@ -102,7 +102,7 @@ test("an object that someone has created again is a conflict", () => {
   store.write({ [keyOf("a")]: undefined });
   store.write({ [keyOf("a")]: object("new") });
   expect(store.plan(store.changes[1])).toMatchObject([
-    { action: "conflict", lack: expect.stringContaining("created again at revision 4") },
+    { action: "conflict", omission: expect.stringContaining("created again at revision 4") },
   ]);
 });
 
@@ -121,9 +121,9 @@ test("a custom resource whose definition is gone comes back with a lack", () => 
   const definition = "/registry/apiextensions.k8s.io/customresourcedefinitions/foos.a.io";
   store.write({ [key]: jsonObject("a.io/v1", "Foo", "f") });
   store.write({ [key]: undefined });
-  expect(store.plan()[0]?.lack).toBeUndefined();
+  expect(store.plan()[0]?.omission).toBeUndefined();
   expect(store.plan(undefined, { absent: new Set([definition]) })).toMatchObject([
-    { action: "restore", lack: expect.stringContaining(definition) },
+    { action: "restore", omission: expect.stringContaining(definition) },
   ]);
 });
 
@@ -178,7 +178,7 @@ test("the undo of a scaling says if claims may have been deleted", () => {
     store.write({ [keyOf("a")]: Buffer.from(JSON.stringify(set)) });
   }
   expect(store.plan()).toMatchObject([
-    { action: "restore", lack: expect.stringContaining("empty volumes") },
+    { action: "restore", omission: expect.stringContaining("empty volumes") },
   ]);
 });
 
@@ -265,7 +265,7 @@ test("an orphan stays with the controller that has adopted it", () => {
   store.write({ [keyOf("z")]: undefined });
   store.write({ [keyOf("a")]: pod() });
   store.write({ [keyOf("a")]: pod("another") });
-  const change = store.changes.findLast(({ touches }) => touches.has(keyOf("z")));
+  const change = store.changes.findLast(({ effects }) => effects.has(keyOf("z")));
   expect(store.plan(change)).toMatchObject([{ action: "keep" }, { action: "restore" }]);
 });
 

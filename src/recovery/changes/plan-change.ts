@@ -13,12 +13,12 @@ import { isLockKey } from "../undo/restore-key.ts";
 import { isWrite, LEASE_EXPIRED, LOCK, type Step } from "../undo/undo-plan.ts";
 import type { UndoRequest } from "../undo/undo-request.ts";
 import { isOfControllers } from "./causes.ts";
-import type { Touch } from "./change.ts";
+import type { KeyEffect } from "./change.ts";
 import { HELM_RELEASE } from "./object-write.ts";
 
 export interface ChangeFacts {
   /** Keys are binary strings. */
-  readonly touches: ReadonlyMap<string, Touch>;
+  readonly effects: ReadonlyMap<string, KeyEffect>;
   readonly present: ReadonlyMap<string, KeyValue>;
   readonly expiredLeases: ReadonlySet<bigint>;
 }
@@ -26,16 +26,16 @@ export interface ChangeFacts {
 type Rules = Pick<UndoRequest, "dropsExpiredLeases" | "includesLocks">;
 
 /** In key order. A key that is as it was before the change has no step. */
-export function planChange(rules: Rules, { touches, present, expiredLeases }: ChangeFacts): Step[] {
-  const steps = [...touches]
+export function planChange(rules: Rules, { effects, present, expiredLeases }: ChangeFacts): Step[] {
+  const steps = [...effects]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .flatMap(([name, touch]) => {
+    .flatMap(([name, effect]) => {
       const now = present.get(name);
-      const step = stepOf(name, touch, now);
+      const step = stepOf(name, effect, now);
       if (step === undefined || !isWrite(step)) return step ?? [];
-      if (touch.isInterleaved)
-        return conflict(step, `revision ${touch.editedAt} wrote it between the writes to revert`);
-      if (touch.mayBeTerminating) return conflict(step, twoVersions(touch));
+      if (effect.isInterleaved)
+        return conflict(step, `revision ${effect.editedAt} wrote it between the writes to revert`);
+      if (effect.mayBeTerminating) return conflict(step, twoVersions(effect));
       const lease = (step.before ?? now)?.lease ?? 0n;
       if (!rules.includesLocks && !(step.before && now) && isLockKey(bytesOf(name), lease))
         return { ...step, action: "skip", reason: LOCK } as const;
@@ -47,7 +47,7 @@ export function planChange(rules: Rules, { touches, present, expiredLeases }: Ch
   return withWholeReleases(steps);
 }
 
-function twoVersions({ before, revisions: [deleted] }: Touch): string {
+function twoVersions({ before, revisions: [deleted] }: KeyEffect): string {
   const marked = before?.modRevision;
   return (
     `it is encrypted, and revision ${marked} may have begun its deletion; ` +
@@ -69,15 +69,15 @@ function withWholeReleases(steps: readonly Step[]): Step[] {
   );
 }
 
-function stepOf(name: string, touch: Touch, kv: KeyValue | undefined): Step | undefined {
-  const { before, after, editedAt } = touch;
+function stepOf(name: string, effect: KeyEffect, kv: KeyValue | undefined): Step | undefined {
+  const { before, after, editedAt } = effect;
   const [old, changed, now] = [before, after, kv].map((each) => StoredObject.of(name, each?.value));
   const isDerived =
-    (touch.isCascade && (old?.isControlled === true || isAutomatic(name))) ||
+    (effect.isCascade && (old?.isControlled === true || isAutomatic(name))) ||
     (after === undefined &&
       old !== undefined &&
       isOfControllers(name, old) &&
-      (touch.isCascade || isAutomatic(name)));
+      (effect.isCascade || isAutomatic(name)));
   const facts = { name, before, now, isDerived, staysDeleted: false, mistakeRevision: 0 };
   const step: Step = {
     ...facts,
@@ -93,7 +93,7 @@ function stepOf(name: string, touch: Touch, kv: KeyValue | undefined): Step | un
   if (kv === undefined || now?.isTerminating) {
     if (before === undefined) return undefined;
     // An undo that was interrupted may have deleted the replacement.
-    if (after !== undefined && !touch.isReplaced) return keep("deleted later");
+    if (after !== undefined && !effect.isReplaced) return keep("deleted later");
     return now === undefined ? step : { ...step, reason: "it is terminating" };
   }
   const isAsLeft = isSame(changed)

@@ -10,7 +10,7 @@ import { OperatingError } from "../../base/operating-error.ts";
 import type { Client } from "../../client/index.ts";
 import { ROUTINE_KEYS } from "../../kubernetes/object-key.ts";
 import { ancestryOf, type Break } from "../history/ancestry.ts";
-import type { Archive, WithArchive } from "../history/archive.ts";
+import type { ArchiveReader, WithArchive } from "../history/archive.ts";
 import { isAfter, type ListedArchive } from "../history/archive-choice.ts";
 import { ArchivedVersions } from "../history/archived-versions.ts";
 import type { ClusterHistory } from "../history/cluster-history.ts";
@@ -95,7 +95,7 @@ export async function readWrites(
 }
 
 function reportGap({ onGap, reporter }: WriteSources, text: string, revision: number): void {
-  if (onGap === undefined) reporter.lack(text);
+  if (onGap === undefined) reporter.reportIncomplete(text);
   else onGap(text, revision);
 }
 
@@ -126,15 +126,15 @@ function fromArchive(
   const { cluster, withArchive, reporter } = sources;
   const periods = ancestryOf(listed, since, clusterId);
   if (periods.length === 0) return undefined;
-  return withArchive(async (archive: Archive) => {
+  return withArchive(async (archive: ArchiveReader) => {
     let first = 0;
     for (const { listed: own, since: start, until, beginning } of periods) {
       if (beginning !== undefined) sink.interrupt(beginning);
       const query = { range, since: start, until, content: "both", skipped: ROUTINE_KEYS } as const;
       const versions = new ArchivedVersions(archive, own, query, {
-        notice: (text) => reporter.notice(text),
-        doubt: (...texts) => reporter.doubt(...texts),
-        lack: (text) => {
+        note: (text) => reporter.note(text),
+        refuseUnlessForced: (...texts) => reporter.refuseUnlessForced(...texts),
+        reportIncomplete: (text) => {
           reportGap(sources, text, archive.revision);
           sink.interrupt({ text, unixMs: archive.unixMs });
         },

@@ -6,7 +6,7 @@
 import { exactJson } from "../../base/exact-json.ts";
 import { locate } from "../../kubernetes/object-key.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
-import { type Change, type Touch, verbOf } from "./change.ts";
+import { type Change, type KeyEffect, verbOf } from "./change.ts";
 import { sharedFolder } from "./grouper.ts";
 import { HELM, HELM_RELEASE } from "./object-write.ts";
 
@@ -18,7 +18,7 @@ export type ReadOlder = (prefix: string) => AsyncIterable<readonly [string, Uint
 interface Member {
   readonly name: string;
   readonly namespace: string;
-  readonly touch: Touch;
+  readonly effect: KeyEffect;
   readonly object: StoredObject | undefined;
 }
 
@@ -27,14 +27,14 @@ interface Member {
  * @param change with its values
  */
 export async function separateActions(change: Change, readOlder: ReadOlder): Promise<string[][]> {
-  const members = [...change.touches]
-    .filter(([, touch]) => !touch.isCascade && verbOf(touch) !== undefined)
-    .map(([name, touch]) => {
-      const object = StoredObject.of(name, (touch.before ?? touch.after)?.value);
-      return { name, namespace: locate(name)?.namespace ?? "", touch, object };
+  const members = [...change.effects]
+    .filter(([, effect]) => !effect.isCascade && verbOf(effect) !== undefined)
+    .map(([name, effect]) => {
+      const object = StoredObject.of(name, (effect.before ?? effect.after)?.value);
+      return { name, namespace: locate(name)?.namespace ?? "", effect, object };
     });
   const isLoose = looseTest(change, members);
-  if (change.first === change.last || !members.some(isLoose)) return [[...change.touches.keys()]];
+  if (change.first === change.last || !members.some(isLoose)) return [[...change.effects.keys()]];
   const parts = new Parts();
   if (change.author === HELM) joinReleases(members, isLoose, parts);
   else {
@@ -43,7 +43,7 @@ export async function separateActions(change: Change, readOlder: ReadOlder): Pro
     if (new Set(members.map(({ name }) => parts.of(name))).size > 1)
       await joinSelections(members, readOlder, parts);
   }
-  const lasting = [...change.touches].filter(([, touch]) => verbOf(touch) !== undefined);
+  const lasting = [...change.effects].filter(([, effect]) => verbOf(effect) !== undefined);
   const groups = Map.groupBy(lasting, ([, { cause }]) => parts.of(cause));
   return [...groups.values()].map((group) => group.map(([name]) => name));
 }
@@ -51,10 +51,10 @@ export async function separateActions(change: Change, readOlder: ReadOlder): Pro
 /** Whether only the time of its write has put a member into the change. */
 function looseTest(change: Change, members: readonly Member[]): (member: Member) => boolean {
   const authored = members
-    .flatMap(({ touch }) => (touch.exists && !touch.isAnonymous ? touch.revisions : []))
+    .flatMap(({ effect }) => (effect.exists && !effect.isAnonymous ? effect.revisions : []))
     .sort((a, b) => a - b);
   const [first = 0, last = 0] = [authored[0], authored.at(-1)];
-  return ({ touch: { exists, isAnonymous, revisions }, object }) => {
+  return ({ effect: { exists, isAnonymous, revisions }, object }) => {
     if (!exists) return true;
     if (!change.isOfKubernetes) return !change.isTimeExact;
     if (!isAnonymous) return false;
@@ -70,18 +70,18 @@ function joinReleases(
   isLoose: (member: Member) => boolean,
   parts: Parts,
 ): void {
-  const releaseOf = ({ touch }: Member) => HELM_RELEASE.exec(touch.label)?.[1];
+  const releaseOf = ({ effect }: Member) => HELM_RELEASE.exec(effect.label)?.[1];
   const records = members.filter(releaseOf);
-  const lastOf = ({ touch }: Member): number => touch.revisions.at(-1) ?? 0;
+  const lastOf = ({ effect }: Member): number => effect.revisions.at(-1) ?? 0;
   for (const member of members) {
-    const { name, touch, object } = member;
+    const { name, effect, object } = member;
     const { annotations = {} } = object?.metadata ?? {};
     const isUnmarked = object === undefined || "helm.sh/hook" in annotations;
     const running = records.find((record) => lastOf(record) > lastOf(member));
     const owner = isLoose(member) ? isUnmarked && running : (running ?? records[0]);
     const release =
       releaseOf(member) ??
-      (touch.exists ? undefined : annotations["meta.helm.sh/release-name"]) ??
+      (effect.exists ? undefined : annotations["meta.helm.sh/release-name"]) ??
       (owner ? releaseOf(owner) : undefined);
     if (release !== undefined || !isLoose(member)) parts.join(name, `release ${release}`);
   }
@@ -89,15 +89,15 @@ function joinReleases(
 
 /** The objects of one application have one name, or name each other. */
 function joinReferences(members: readonly Member[], parts: Parts): void {
-  const objects = members.filter(({ touch }) => touch.kind !== "");
-  const byLabel = Map.groupBy(objects, ({ touch }) => touch.label);
-  for (const { name, namespace, touch, object } of objects) {
+  const objects = members.filter(({ effect }) => effect.kind !== "");
+  const byLabel = Map.groupBy(objects, ({ effect }) => effect.label);
+  for (const { name, namespace, effect, object } of objects) {
     const { spec, roleRef, subjects } = object?.decoded ?? {};
     const text = exactJson([spec ?? null, roleRef ?? null, subjects ?? null]);
-    const labels = new Set([touch.label, ...text.matchAll(REFERENCES).map(([, label]) => label)]);
+    const labels = new Set([effect.label, ...text.matchAll(REFERENCES).map(([, label]) => label)]);
     for (const other of [...labels].flatMap((label) => byLabel.get(label ?? "") ?? [])) {
       const [here, there] = [namespace, other.namespace];
-      if (other.touch.kind !== touch.kind && (here === there || here === "" || there === ""))
+      if (other.effect.kind !== effect.kind && (here === there || here === "" || there === ""))
         parts.join(name, other.name);
     }
   }
@@ -106,12 +106,12 @@ function joinReferences(members: readonly Member[], parts: Parts): void {
 /** `--all`, a selector and a file each leave nothing that they select. */
 async function joinSelections(members: readonly Member[], readOlder: ReadOlder, parts: Parts) {
   const deleted = members.filter(
-    ({ touch }) => touch.existed && (!touch.exists || touch.isReplaced),
+    ({ effect }) => effect.existed && (!effect.exists || effect.isReplaced),
   );
   const names = new Set(members.map(({ name }) => name));
   const selected: [selection: string, name: string][] = [];
   const spared = new Set<string>();
-  for (const some of Map.groupBy(deleted, ({ touch }) => touch.kind).values()) {
+  for (const some of Map.groupBy(deleted, ({ effect }) => effect.kind).values()) {
     const prefix = sharedFolder(some.map(({ name }) => name));
     // `--all` deletes in the order of a list.
     const isSorted = some.every(({ name }, at) => name > (some[at - 1]?.name ?? ""));

@@ -3,7 +3,7 @@
 import { bytesOf } from "../../base/binary-string.ts";
 import { decodeBytes } from "../../base/byte-text.ts";
 import { counted } from "../../base/counted.ts";
-import { type Change, type Touch, type Verb, verbOf } from "./change.ts";
+import { type Change, type KeyEffect, type Verb, verbOf } from "./change.ts";
 import { sharedFolder } from "./grouper.ts";
 import { HELM_RELEASE } from "./object-write.ts";
 
@@ -23,16 +23,16 @@ export function whereOf({ places, isOfKubernetes }: Change): string {
 
 /** A line such as `deleted Namespace payments, and with it 27 objects`. It has no values. */
 export function whatOf({
-  touches,
+  effects,
   isOfKubernetes,
-}: Pick<Change, "touches" | "isOfKubernetes">): string {
-  const all = [...touches.values()].filter((touch) => verbOf(touch) !== undefined);
+}: Pick<Change, "effects" | "isOfKubernetes">): string {
+  const all = [...effects.values()].filter((effect) => verbOf(effect) !== undefined);
   const releases = all.filter(({ label }) => HELM_RELEASE.test(label));
-  const others = all.filter((touch) => !touch.isCascade && !releases.includes(touch));
+  const others = all.filter((effect) => !effect.isCascade && !releases.includes(effect));
   const own = others.length > 0 ? others : all.filter(({ isCascade }) => !isCascade);
   const noun = isOfKubernetes ? "object" : "key";
   const parts = VERBS.flatMap((verb) => {
-    const some = own.filter((touch) => verbOf(touch) === verb);
+    const some = own.filter((effect) => verbOf(effect) === verb);
     return some.length === 0
       ? []
       : `${verb} ${namesOf(some, noun)}${verb === "changed" ? fieldsOf(some) : ""}`;
@@ -47,15 +47,15 @@ export function whatOf({
   );
 }
 
-function namesOf(touches: readonly Touch[], noun: string): string {
-  if (touches.length <= NAMED_MAX)
-    return touches.map(({ kind, label }) => text(`${kind} ${label}`.trim())).join(" and ");
-  const [kind, other] = new Set(touches.map((touch) => touch.kind));
-  return counted(touches.length, kind && other === undefined && !kind.endsWith("s") ? kind : noun);
+function namesOf(effects: readonly KeyEffect[], noun: string): string {
+  if (effects.length <= NAMED_MAX)
+    return effects.map(({ kind, label }) => text(`${kind} ${label}`.trim())).join(" and ");
+  const [kind, other] = new Set(effects.map((effect) => effect.kind));
+  return counted(effects.length, kind && other === undefined && !kind.endsWith("s") ? kind : noun);
 }
 
-function fieldsOf(touches: readonly Touch[]): string {
-  const fields = [...new Set(touches.flatMap((touch) => touch.fields))].map(shortField);
+function fieldsOf(effects: readonly KeyEffect[]): string {
+  const fields = [...new Set(effects.flatMap((effect) => effect.fields))].map(shortField);
   if (fields.length === 0) return "";
   return ` (${fields.length > NAMED_MAX ? counted(fields.length, "field") : fields.join(", ")})`;
 }

@@ -61,7 +61,7 @@ export function ancestryOf(listed: ListedArchive, since: Target, clusterId?: big
       ];
     }
     periods.unshift({ listed: own, since: undefined, until, beginning: beginningOf(span, parent) });
-    const { parent: named, revision = 0 } = span.origin ?? {};
+    const { parent: named, revision = 0 } = span.branchPoint ?? {};
     const isCut =
       named === parent.timeline &&
       revision >= parent.lowestRevision &&
@@ -81,15 +81,15 @@ function parentOf(spans: readonly Span[], span: Span | undefined): Span | undefi
     ({ firstMs, lastMs }) => firstMs < span.firstMs && lastMs <= span.firstMs + 1000,
   );
   return (
-    others.find(({ timeline }) => timeline === span.origin?.parent) ??
+    others.find(({ timeline }) => timeline === span.branchPoint?.parent) ??
     ended.sort((a, b) => b.lastMs - a.lastMs)[0]
   );
 }
 
-function beginningOf({ origin, firstMs, lowestRevision }: Span, parent: Span): Break {
-  const what = origin?.parent
-    ? `${origin.cause} to the state of revision ${origin.revision}`
+function beginningOf({ branchPoint, firstMs, lowestRevision }: Span, parent: Span): Break {
+  const what = branchPoint?.parent
+    ? `${branchPoint.cause} to the state of revision ${branchPoint.revision}`
     : "restored, or started empty";
   const text = `the cluster was ${what}; its archive goes on at revision ${lowestRevision}, and the earlier one is --timeline ${parent.timeline}`;
-  return { text, unixMs: origin?.unixMs ?? firstMs };
+  return { text, unixMs: branchPoint?.unixMs ?? firstMs };
 }

@@ -26,7 +26,7 @@ type CallArchive = <Name extends keyof ArchiveCursor>(
 ) => Promise<ResultOf<ArchiveCursor[Name]>>;
 
 /** Runs work with a reader of archives. */
-export type WithArchive = <T>(work: (archive: Archive) => Promise<T>) => Promise<T>;
+export type WithArchive = <T>(work: (archive: ArchiveReader) => Promise<T>) => Promise<T>;
 
 /** The keys for which a time must be exact. */
 export interface WantedKeys {
@@ -41,7 +41,7 @@ export interface WantedKeys {
 export async function readArchive<T>(
   hooks: WorkHooks,
   clearProgress: () => void,
-  work: (archive: Archive) => Promise<T>,
+  work: (archive: ArchiveReader) => Promise<T>,
 ): Promise<T> {
   const directory = temporaryDirectory();
   const remove = (): void => rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
@@ -52,7 +52,7 @@ export async function readArchive<T>(
     return await withWorkThread<ArchiveCalls, T>(entry, hooks, (thread) => {
       const cursor: CallArchive = async (method, ...args) =>
         resultOf(await thread.call("callCursor", method, args)) as never;
-      return work(new Archive(cursor, join(directory, "store"), clearProgress)).finally(() =>
+      return work(new ArchiveReader(cursor, join(directory, "store"), clearProgress)).finally(() =>
         // The store is of no further use, so only the work's own error matters.
         cursor("close").catch(() => {}),
       );
@@ -73,7 +73,7 @@ function temporaryDirectory(): string {
 }
 
 /** A position in an archive: the keys of that revision, and the changes that follow. */
-export class Archive implements KeySource {
+export class ArchiveReader implements KeySource {
   /** The revision that has been reached, and its time. */
   revision = 0;
   unixMs = 0;

@@ -7,7 +7,7 @@ import type { ChainBase } from "../read/catalog.ts";
 import type { ArchiveSource } from "../read/choose-timeline.ts";
 import type { KeyEvent } from "../read/key-event.ts";
 import { pointText, type Target, targetText } from "../read/target.ts";
-import type { Archive } from "./archive.ts";
+import type { ArchiveReader } from "./archive.ts";
 import { covers, isAfter, type ListedArchive, otherTimelines, sourceOf } from "./archive-choice.ts";
 import { eachPair } from "./key-source.ts";
 import { type KeyVersion, versionOf } from "./versions.ts";
@@ -28,14 +28,19 @@ export interface PeriodQuery {
 export class ArchivedVersions {
   /** The revision after which changes are listed, once the iteration has begun. */
   firstRevision = 0;
-  readonly #archive: Archive;
+  readonly #archive: ArchiveReader;
   readonly #query: PeriodQuery;
   readonly #source: ArchiveSource;
   /** The oldest first. */
   readonly #bases: readonly ChainBase[];
   readonly #reporter: Reporter;
 
-  constructor(archive: Archive, listed: ListedArchive, query: PeriodQuery, reporter: Reporter) {
+  constructor(
+    archive: ArchiveReader,
+    listed: ListedArchive,
+    query: PeriodQuery,
+    reporter: Reporter,
+  ) {
     const { since, until } = query;
     const ofStart = since && sourceOf(listed, since, "--since");
     // No timeline fits a start before the first backup.
@@ -76,7 +81,7 @@ export class ArchivedVersions {
       // An earlier backup would lead to the same obstacle again.
       const bases = catalog.bases.filter(({ revision }) => revision > reached);
       const source = { ...this.#source, catalog: { ...catalog, bases }, target: start };
-      for (const text of (await archive.open(source)).notices) this.#reporter.notice(text);
+      for (const text of (await archive.open(source)).notices) this.#reporter.note(text);
       this.firstRevision ||= archive.revision;
       yield;
       if (archive.obstacle === undefined) return;
@@ -107,7 +112,7 @@ export class ArchivedVersions {
     // Revision 1 is the empty store. Only another timeline can have earlier changes.
     const hasAllWrites = first.revision === 1 && catalog.timelines.length === 1;
     if (since !== undefined && !hasAllWrites)
-      this.#reporter.lack(
+      this.#reporter.reportIncomplete(
         `the archive lacks ${targetText(since)}, so the list begins after ${pointText(first)}`,
       );
     return { kind: "revision", revision: first.revision };
@@ -116,7 +121,7 @@ export class ArchivedVersions {
   /** For a period that begins after the archive, or in a gap that no backup follows. */
   #afterEnd(since: Target | undefined): Target {
     if (since !== undefined && this.#query.until.kind === "latest")
-      this.#reporter.lack(
+      this.#reporter.reportIncomplete(
         `the archive ends before ${targetText(since)}; omit --from to read the cluster`,
       );
     return LATEST;
@@ -131,7 +136,7 @@ export class ArchivedVersions {
       return undefined;
     }
     const unknown = `revisions ${revision + 1} to ${next.revision}`;
-    this.#reporter.lack(`the changes in ${unknown} are unknown: ${obstacle?.reason}`);
+    this.#reporter.reportIncomplete(`the changes in ${unknown} are unknown: ${obstacle?.reason}`);
     return isAfter(next, this.#query.until)
       ? undefined
       : { kind: "revision", revision: next.revision };
@@ -147,11 +152,11 @@ export class ArchivedVersions {
     );
     const others = isContinued ? otherTimelines({ ...this.#source, target: LATEST }) : [];
     if (kind !== "end")
-      this.#reporter.lack(
+      this.#reporter.reportIncomplete(
         `later changes are unknown: ${reason}; add the segments of another member`,
       );
     else if (until.kind !== "latest" || others.length > 0)
-      this.#reporter.lack(
+      this.#reporter.reportIncomplete(
         [`the list ends with the archive, at ${pointText(archive)}`, ...others].join("; "),
       );
   }
@@ -162,7 +167,7 @@ export class ArchivedVersions {
     for await (const kv of eachPair(this.#archive, range))
       return kv.modRevision === last?.revision ? undefined : versionOf({ kv, isDeleted: false });
     if (last !== undefined && last.version !== 0)
-      this.#reporter.lack("the key was deleted in those revisions");
+      this.#reporter.reportIncomplete("the key was deleted in those revisions");
     return undefined;
   }
 }

@@ -32,7 +32,7 @@ export interface HistoryReading {
   readonly isEtcdx: () => Promise<boolean>;
   /** Shows the download of a snapshot. */
   readonly progress?: { update(done: number, total: number): void; finish(): void };
-  readonly reporter: Pick<Reporter, "notice" | "doubt">;
+  readonly reporter: Pick<Reporter, "note" | "refuseUnlessForced">;
 }
 
 export class ClusterHistory {
@@ -89,7 +89,7 @@ export class ClusterHistory {
         if (typeof linear === "number") reached = linear;
         else {
           obstacle = linear;
-          this.#reading.reporter.doubt(
+          this.#reading.reporter.refuseUnlessForced(
             `a watch that starts ${current - reached} revisions back can stall etcd's writes, and no snapshot could be read instead: ${obstacle}. ` +
               "Read an archive with --from, or start at a later revision",
           );

@@ -25,7 +25,7 @@ export async function memberSnapshot(
   client: Client,
   patienceMs: number,
   report: (done: number, total: number) => void,
-  reporter: Pick<Reporter, "notice">,
+  reporter: Pick<Reporter, "note">,
 ): Promise<DiskFile | string> {
   const [disk, directory] = [new NodeDisk(), tmpdir()];
   let file: DiskFile | undefined;
@@ -40,7 +40,7 @@ export async function memberSnapshot(
       return `${directory} has less than ${siBytes(FREE_SPACE_FACTOR * dbSize)} free; set TMPDIR`;
     }
     if (dbSize >= WARNED_BYTES_MIN)
-      reporter.notice(
+      reporter.note(
         `this downloads a snapshot of ${siBytes(dbSize)}; do not defragment the member meanwhile, or its requests wait for the download`,
       );
     deadlineMs = Date.now() + Math.max(snapshotTimeoutMs(dbSize), patienceMs);

@@ -21,7 +21,11 @@ import {
   withWindows,
 } from "../../core/archive/index.ts";
 import { BoltReader, type ByteSource } from "../../core/bolt/index.ts";
-import { decodeOrigin, isOriginRecord, type RecordedOrigin } from "../../member/index.ts";
+import {
+  decodeBranchPoint,
+  isBranchPointRecord,
+  type RecordedBranchPoint,
+} from "../../member/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import {
   archiveDirectory,
@@ -68,7 +72,7 @@ export interface Catalog {
   readonly ignored: readonly string[];
   /** The paths of the files in `.records`. */
   readonly records: readonly string[];
-  /** The errors for records of origins that could not be read, and count as missing. */
+  /** The errors for records of branch points that could not be read, and count as missing. */
   readonly warnings: readonly string[];
   /** When the files were listed. */
   readonly nowMs: number;
@@ -111,8 +115,8 @@ export async function readCatalog(
     placed.push({ ...base, fingerprint, memberId });
   }
   const bases = withWindows(placed, segments);
-  const { origins, warnings } = await readOrigins(listing);
-  const timelines = new TimelineSpans(bases).addSegments(segments).list(origins);
+  const { branchPoints, warnings } = await readBranchPoints(listing);
+  const timelines = new TimelineSpans(bases).addSegments(segments).list(branchPoints);
   const ignored = paths.filter((path) => /\.seg\b/.test(basename(path)) && !segmentAt(path));
   const revisions = [
     ...timelines.map((span) => span.highestRevision),
@@ -142,19 +146,19 @@ function backupDirectoryOf(disk: Disk, directory: string): string {
 }
 
 /** A record is never rewritten, so a lifecycle rule for cold storage reaches it before any backup. */
-async function readOrigins({ records, readText }: Listing) {
-  const origins: RecordedOrigin[] = [];
+async function readBranchPoints({ records, readText }: Listing) {
+  const branchPoints: RecordedBranchPoint[] = [];
   const warnings: string[] = [];
-  for (const path of records.filter((each) => isOriginRecord(basename(each)))) {
+  for (const path of records.filter((each) => isBranchPointRecord(basename(each)))) {
     try {
-      const origin = decodeOrigin(await readText(path));
-      if (origin === undefined) warnings.push(`${path} is invalid`);
-      else origins.push(origin);
+      const branchPoint = decodeBranchPoint(await readText(path));
+      if (branchPoint === undefined) warnings.push(`${path} is invalid`);
+      else branchPoints.push(branchPoint);
     } catch (error) {
       warnings.push(errorText(error));
     }
   }
-  return { origins, warnings };
+  return { branchPoints, warnings };
 }
 
 /** A restore must know which state it has to reach from an earlier backup. */

@@ -168,7 +168,8 @@ function timelineText(span: TimelineSpan): string {
   const [first, last] = [span.firstMs, span.lastMs].map((ms) => new Date(ms).toISOString());
   const count = span.backupsMs.length;
   const revisions = `revisions ${span.lowestRevision} to ${span.highestRevision}`;
-  const { cause, parent, revision } = span.origin ?? {};
-  const origin = parent === undefined ? "" : ` ${cause} from ${parent} at revision ${revision}`;
-  return `${span.timeline}  (${first} to ${last}, ${revisions}, ${count} backup${count === 1 ? "" : "s"})${origin}`;
+  const { cause, parent, revision } = span.branchPoint ?? {};
+  const branchPoint =
+    parent === undefined ? "" : ` ${cause} from ${parent} at revision ${revision}`;
+  return `${span.timeline}  (${first} to ${last}, ${revisions}, ${count} backup${count === 1 ? "" : "s"})${branchPoint}`;
 }

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { expect, test } from "vitest";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { originRecordName } from "../../member/index.ts";
+import { branchPointRecordName } from "../../member/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import {
   archiveSegmentName,
@@ -31,7 +31,7 @@ function filesOf(timeline: string, hoursAgo: readonly number[], index = 9) {
   const backups = times.map((ms) => backupNameWith({ ...range, term: 2, index }, ms));
   const records = backups
     .flatMap((backup) => [`${backup}.json`, objectRecordName({ ...writer, backup, bytes: 0 })])
-    .concat(originRecordName(timeline))
+    .concat(branchPointRecordName(timeline))
     .map((name) => `.records/${name}`);
   return [...segments, ...backups, ...records];
 }

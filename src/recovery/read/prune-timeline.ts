@@ -3,7 +3,7 @@
 import { basename } from "node:path";
 import { OperatingError } from "../../base/operating-error.ts";
 import { prunableFromMs, type TimelineSpan } from "../../core/archive/index.ts";
-import { originRecordName } from "../../member/index.ts";
+import { branchPointRecordName } from "../../member/index.ts";
 import { objectRecordIn, positionInName } from "../files/index.ts";
 import { type BackupInfo, isTruncated } from "./backups.ts";
 import type { Catalog } from "./catalog.ts";
@@ -32,7 +32,7 @@ export function filesToPrune(catalog: Catalog, timeline: string, retentionMs?: n
     );
   const backups = backupsOf(catalog, timeline).map(({ path }) => path);
   const ownRecords = new Set(backups.map((path) => `${basename(path)}.json`));
-  ownRecords.add(originRecordName(timeline));
+  ownRecords.add(branchPointRecordName(timeline));
   const isOwnRecord = (name: string): boolean =>
     ownRecords.has(name) ||
     positionInName(objectRecordIn(name)?.backup ?? "")?.timeline === timeline;

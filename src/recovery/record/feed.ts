@@ -148,7 +148,7 @@ export class Feed {
           : state.skipReason;
     const skips = reason !== undefined && head > log.revision;
     if (skips) {
-      witnesses.doubt();
+      witnesses.markUnconfirmed();
       this.#skipTo(head, reason);
     }
     const backlog = head - log.revision;

@@ -20,7 +20,7 @@ import type { BackupChunk } from "../save/index.ts";
 import type { EntryId } from "./change-log.ts";
 import { headOf } from "./connect.ts";
 import { CHUNK_BYTES } from "./limits.ts";
-import { sampleOf, testimonyOf, type Witness } from "./witnesses.ts";
+import { sampleOf, type Witness, witnessResultOf } from "./witnesses.ts";
 
 export interface Download {
   readonly options: ClientOptions;
@@ -65,7 +65,7 @@ async function download({ options, clusterId, timeoutMs, path, witnesses }: Down
   return {
     revision,
     isEnabled,
-    testimony: testimonyOf(witnesses, reader),
+    witnessResult: witnessResultOf(witnesses, reader),
     sample: sampleOf(reader),
   };
 }

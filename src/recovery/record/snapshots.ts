@@ -66,8 +66,11 @@ export class Snapshots {
       log.trackPositions();
       const [timeoutMs, path] = [snapshotTimeoutMs(this.dbSize), join(directory, "download.db")];
       const download = { options, clusterId, timeoutMs, path, witnesses: witnesses.all };
-      const { revision, isEnabled, testimony, sample } = await thread.call("download", download);
-      const objection = witnesses.objectionTo(testimony);
+      const { revision, isEnabled, witnessResult, sample } = await thread.call(
+        "download",
+        download,
+      );
+      const objection = witnesses.objectionTo(witnessResult);
       if (objection !== undefined) throw new OtherHistory(objection);
       if (witnesses.doubts === doubts) witnesses.confirm(sample);
       // A restore reports the term's state as the file's, and the probe can miss a change.

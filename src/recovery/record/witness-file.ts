@@ -5,7 +5,7 @@ import type { Event } from "../../api/gen/mvccpb.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { readSmallFile, writeSmallFile } from "../../base/small-file.ts";
 import { RECENT_WITNESSES_MAX } from "./limits.ts";
-import { type Testimony, type Witness, witnessOf } from "./witnesses.ts";
+import { type Witness, type WitnessResult, witnessOf } from "./witnesses.ts";
 
 const FORMAT = 1;
 const NAME = "witnesses";
@@ -52,7 +52,7 @@ export class WitnessFile {
   }
 
   /** The log is about to skip revisions. Durable when this returns. */
-  doubt(): void {
+  markUnconfirmed(): void {
     this.doubts++;
     this.#state.isInDoubt = true;
     this.#isSaved = false;
@@ -60,7 +60,7 @@ export class WitnessFile {
   }
 
   /** Why a snapshot must not become a backup of this history, if so. */
-  objectionTo({ isSupported, differsAt }: Testimony): string | undefined {
+  objectionTo({ isSupported, differsAt }: WitnessResult): string | undefined {
     if (differsAt !== undefined) return `it has another change at revision ${differsAt}`;
     const { isInDoubt, isUnknown } = this.#state;
     const hadRows = isUnknown || this.all.length > 0;

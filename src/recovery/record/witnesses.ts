@@ -22,7 +22,7 @@ const SAMPLE_ROWS = 256;
 /** A revision, the number of a change in it, and that change's digest. */
 export type Witness = readonly [main: number, sub: number, digest: number];
 
-export interface Testimony {
+export interface WitnessResult {
   /** Whether the snapshot has the row of a witness. */
   readonly isSupported: boolean;
   /** A revision at which it has another row than a witness. */
@@ -43,7 +43,10 @@ function witnessAt(rows: KeyRows): Witness {
   return witnessOf(rows.main, rows.sub, pair);
 }
 
-export function testimonyOf(witnesses: readonly Witness[], snapshot: BoltReader): Testimony {
+export function witnessResultOf(
+  witnesses: readonly Witness[],
+  snapshot: BoltReader,
+): WitnessResult {
   const rows = new KeyRows(snapshot);
   let isSupported = false;
   for (const [main, sub, digest] of witnesses) {

@@ -37,7 +37,7 @@ export interface ArchiveOptions {
 }
 
 /** The main thread's part of the archive: it notes when entries were applied, and never waits. */
-export class Archive {
+export class ArchiveSchedule {
   readonly #options: ArchiveOptions;
   #marks = new TimeMarks();
   readonly #cancels: readonly Cancel[];

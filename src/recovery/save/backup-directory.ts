@@ -25,12 +25,12 @@ import {
   withWindows,
 } from "../../core/archive/index.ts";
 import {
+  branchPointRecordName,
   type Identity,
-  isOriginRecord,
-  originRecordName,
-  type RecordedOrigin,
-  readOrigin,
-  writeOrigin,
+  isBranchPointRecord,
+  type RecordedBranchPoint,
+  readBranchPoint,
+  writeBranchPoint,
 } from "../../member/index.ts";
 import type { BackupConfig } from "../files/index.ts";
 import {
@@ -110,10 +110,10 @@ export class BackupDirectory implements BackupStore {
   }
 
   /**
-   * Whether all files of the timeline can be of this member's log; if so, records its origin. Undefined
+   * Whether all files of the timeline can be of this member's log; if so, records its branch point. Undefined
    * without a quorum. A file whose entry the WAL has lost is taken to be the cluster's own.
    */
-  async continues(timeline: TimelineId, origin: RecordedOrigin | undefined) {
+  async continues(timeline: TimelineId, branchPoint: RecordedBranchPoint | undefined) {
     const { disk, log, identity } = this.#options;
     const backups = backupsOf(disk, this.#path, timeline);
     const tips = tipsOf(segmentsOf(disk, this.#path, timeline));
@@ -121,11 +121,11 @@ export class BackupDirectory implements BackupStore {
     const foreign = await log.foreignAmong(ends);
     if (foreign === undefined) return undefined;
     if (foreign.length > 0) return false;
-    const path = join(recordsDirectory(this.#path), originRecordName(timeline));
-    if (origin?.timeline !== timeline || disk.stat(path) !== undefined) return true;
+    const path = join(recordsDirectory(this.#path), branchPointRecordName(timeline));
+    if (branchPoint?.timeline !== timeline || disk.stat(path) !== undefined) return true;
     try {
       makeDurableDirectory(disk, recordsDirectory(this.#path), DIRECTORY_MODE);
-      writeOrigin(disk, path, origin, `.${identity.memberId.toString(16)}.tmp`);
+      writeBranchPoint(disk, path, branchPoint, `.${identity.memberId.toString(16)}.tmp`);
     } catch (error) {
       // Only a successful check lets retention free space. The next one writes the record.
       if (!(error instanceof DiskError)) throw error;
@@ -140,9 +140,9 @@ export class BackupDirectory implements BackupStore {
     );
     const spans = new TimelineSpans(backups).addSegments(allSegments(disk, this.#path));
     const records = recordsDirectory(this.#path);
-    const names = disk.list(records).filter(isOriginRecord);
-    const origins = names.flatMap((name) => readOrigin(disk, join(records, name)) ?? []);
-    return latestMeansOthers(spans.list(origins), timeline(), nowMs);
+    const names = disk.list(records).filter(isBranchPointRecord);
+    const branchPoints = names.flatMap((name) => readBranchPoint(disk, join(records, name)) ?? []);
+    return latestMeansOthers(spans.list(branchPoints), timeline(), nowMs);
   }
 
   async gaps(): Promise<Gap[]> {

@@ -4,7 +4,7 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Timers } from "../../base/contracts/timers.ts";
 import { BucketLag } from "../../core/archive/index.ts";
-import { Archive, type ArchiveOptions } from "./archive.ts";
+import { type ArchiveOptions, ArchiveSchedule } from "./archive.ts";
 import type { BackupStatus } from "./backup-status.ts";
 import { BackupVolume, type BackupVolumeOptions } from "./backup-volume.ts";
 import { Backups, type BackupsOptions } from "./backups.ts";
@@ -36,7 +36,7 @@ export class BackupJobs {
   readonly #volume: BackupVolume;
   readonly #bucket: BucketUploads | undefined;
   readonly #timeline: MemberTimeline;
-  #archive: Archive | undefined;
+  #archive: ArchiveSchedule | undefined;
   #backups: Backups | undefined;
 
   constructor(host: BackupHost) {
@@ -52,7 +52,7 @@ export class BackupJobs {
         ...host,
         lag,
         timeline: () => this.#timeline,
-        origin: () => file.origin,
+        branchPoint: () => file.branchPoint,
       });
     this.#volume = volume;
     this.#bucket = bucket;
@@ -62,7 +62,7 @@ export class BackupJobs {
         (await volume.scan(clock.unixMs(), false)).flatMap(({ record }) =>
           record === undefined || record.isSuperseded ? [] : record.timeline,
         ),
-      continuesDirectory: (timeline) => volume.continues(timeline, file.origin),
+      continuesDirectory: (timeline) => volume.continues(timeline, file.branchPoint),
       continuesBucket: bucket && ((timeline) => bucket.continues(timeline)),
       position: () => ({ index: host.appliedIndex(), revision: host.revision() }),
       firstRequestTag: () => volume.firstRequestTag(host.storedIndex()),
@@ -76,7 +76,7 @@ export class BackupJobs {
     if (intervalMs === undefined) return;
     // What was committed before this start belongs to the stored timeline, whatever follows.
     const unchecked = host.file.id === undefined ? 0 : host.commitAtStart;
-    this.#archive = new Archive({
+    this.#archive = new ArchiveSchedule({
       ...host,
       intervalMs,
       send: (request) => this.#volume.archive(request),

@@ -6,7 +6,7 @@ import { type Cancel, settlesWithin, type Timers } from "../../base/contracts/ti
 import { invariant } from "../../base/invariant.ts";
 import { threadUrl } from "../../base/thread-url.ts";
 import type { RecordedBackup, TimelineId } from "../../core/archive/index.ts";
-import type { RecordedOrigin } from "../../member/index.ts";
+import type { RecordedBranchPoint } from "../../member/index.ts";
 import type { ArgumentsOf, ResultOf } from "../../platform/call-channel.ts";
 import { WorkerProcess } from "../../platform/worker-process.ts";
 import type { ArchiveRequest, ArchiveResponse } from "./archive-service.ts";
@@ -87,8 +87,8 @@ export class BackupVolume implements BackupStore {
     return this.#call("scan", nowMs, isAlone);
   }
 
-  continues(timeline: TimelineId, origin: RecordedOrigin | undefined) {
-    return this.#call("continues", timeline, origin);
+  continues(timeline: TimelineId, branchPoint: RecordedBranchPoint | undefined) {
+    return this.#call("continues", timeline, branchPoint);
   }
 
   isAmbiguous(nowMs: number) {

@@ -7,7 +7,7 @@ import { SimClock } from "../../../test/support/harness/sim-clock.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { clusterOf } from "../../core/archive/index.ts";
-import { originRecordName, writeOrigin } from "../../member/index.ts";
+import { branchPointRecordName, writeBranchPoint } from "../../member/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
@@ -179,10 +179,10 @@ test("a member that leaves backups to a peer saves its own until they replace th
   const site = new Site();
   await site.member({ timeline: "1.1.a" }).pass(2);
   // A recovery with a write that the last backup lacks.
-  const origin = { cause: "restored", parent: undefined, index: 60, revision: 36 } as const;
+  const branchPoint = { cause: "restored", parent: undefined, index: 60, revision: 36 } as const;
   const timeline = "2.2.b";
-  const path = join(site.path, ".records", originRecordName(timeline));
-  writeOrigin(site.disk, path, { ...origin, timeline, unixMs: site.clock.unixMs() });
+  const path = join(site.path, ".records", branchPointRecordName(timeline));
+  writeBranchPoint(site.disk, path, { ...branchPoint, timeline, unixMs: site.clock.unixMs() });
   const member = site.member({ timeline, memberId: 2n });
   const passHours = async (hours: number): Promise<void> => {
     for (let step = 0; step < 4 * hours; step++) {

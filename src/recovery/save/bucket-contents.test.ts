@@ -49,7 +49,7 @@ test.each(Object.entries(OBJECTS))("%s is checked against the log", async (_, [f
 });
 
 test.each([
-  ["an ended trial, since it has an origin", ["timeline-c.2.1.json"], false],
+  ["an ended trial, since it has a branch point", ["timeline-c.2.1.json"], false],
   ["the possible source of the member's snapshot", [], true],
 ])("a timeline that has stopped is %s", async (_, records, isAmbiguous) => {
   const backups = ["etcd-2027-01-30T000000Z-c.2.1-2-9-5.db", `${STEM}-b.2.1-2-90-5.db`];

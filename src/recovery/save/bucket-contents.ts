@@ -3,7 +3,7 @@
 import { basename } from "node:path";
 import { joinBucketUrl } from "../../base/bucket-url.ts";
 import { endOf, type LogEnd, type TimelineId, TimelineSpans } from "../../core/archive/index.ts";
-import { originRecordName } from "../../member/index.ts";
+import { branchPointRecordName } from "../../member/index.ts";
 import type * as s3 from "../../platform/s3.ts";
 import type { BackupConfig } from "../files/index.ts";
 import {
@@ -57,11 +57,11 @@ export class BucketContents {
       return backup && { ...backup, name, bytes };
     });
     const timelines = new Set([timeline, ...objects.map((object) => object.timeline)]);
-    const byRecord = new Map([...timelines].map((id) => [originRecordName(id), id]));
-    const withOrigin = new Set<TimelineId>();
+    const byRecord = new Map([...timelines].map((id) => [branchPointRecordName(id), id]));
+    const withBranchPoint = new Set<TimelineId>();
     const allRecords = await this.#list(joinBucketUrl(config.bucket, RECORDS_NAME), (name) => {
       const recorded = byRecord.get(name);
-      if (recorded !== undefined) withOrigin.add(recorded);
+      if (recorded !== undefined) withBranchPoint.add(recorded);
       const record = objectRecordIn(name);
       const backup = record && backupIn(record.backup);
       return backup && { ...backup, ...record, name: `${RECORDS_NAME}/${name}` };
@@ -74,8 +74,8 @@ export class BucketContents {
     const backups = allBackups.filter((each) => each.timeline === timeline);
     const records = allRecords.filter((each) => each.timeline === timeline);
     await this.#requireOwn([...records, ...backups].filter(({ name }) => !writers.has(name)));
-    const spans = new TimelineSpans(allBackups, withOrigin);
-    return { backups, records, hasOrigin: withOrigin.has(timeline), spans };
+    const spans = new TimelineSpans(allBackups, withBranchPoint);
+    return { backups, records, hasBranchPoint: withBranchPoint.has(timeline), spans };
   }
 
   /** The segments from this time on, one page at a time. Those of all timelines are added to `spans`. */

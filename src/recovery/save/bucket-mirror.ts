@@ -37,7 +37,7 @@ import {
   type TimelineId,
   type TimelineSpans,
 } from "../../core/archive/index.ts";
-import { originRecordName, type RecordedOrigin } from "../../member/index.ts";
+import { branchPointRecordName, type RecordedBranchPoint } from "../../member/index.ts";
 import type * as s3 from "../../platform/s3.ts";
 import { BucketError } from "../../platform/s3-error.ts";
 import {
@@ -81,7 +81,7 @@ export interface MissingFile {
 /** The files that a member uploads. */
 export interface Responsibility {
   readonly timeline: TimelineId;
-  readonly origin: RecordedOrigin | undefined;
+  readonly branchPoint: RecordedBranchPoint | undefined;
   /** In a shared directory, these members upload their files themselves. */
   readonly otherMemberIds: readonly bigint[];
 }
@@ -115,7 +115,7 @@ export class BucketMirror {
   readonly #failed = new Map<string, string>();
   /** The newest backup in the directory when retention last ran because of a failed upload. */
   #freedFor = "";
-  /** The backup or origin that was uploaded since the last listing, which the next one must show. */
+  /** The backup or branch point that was uploaded since the last listing, which the next one must show. */
   #lastBackup = "";
   #forbidsDeletion = false;
 
@@ -164,7 +164,7 @@ export class BucketMirror {
       const { disk } = this.#options;
       const uploaded = this.#lastBackup;
       this.#lastBackup = "";
-      const { next, newest, hasOrigin, plan, spans } = await this.#nextBackup(own);
+      const { next, newest, hasBranchPoint, plan, spans } = await this.#nextBackup(own);
       if (next?.name === uploaded)
         throw new Error(`the bucket does not list the uploaded ${uploaded}`);
       for (const [name, path] of this.#failed) if (!disk.stat(path)) this.#failed.delete(name);
@@ -175,7 +175,7 @@ export class BucketMirror {
       });
       if (state === "uploading") return next;
       if (state === "backfilling") return this.#backlog.at(-1);
-      await this.#applyRetention(hasOrigin ? withOrigin(own) : own, plan, spans);
+      await this.#applyRetention(hasBranchPoint ? withBranchPoint(own) : own, plan, spans);
       if (state === "mayBeFull") this.#freedFor = newest;
       return next ?? this.#backlog.at(-1);
     });
@@ -210,23 +210,24 @@ export class BucketMirror {
     logger.log("info", CALLER, "uploaded a backup", { url });
   }
 
-  /** Only lists and plans. `next` is the origin's record if that is missing, or the newest missing backup. */
+  /** Only lists and plans. `next` is the branch point's record if that is missing, or the newest missing backup. */
   async #nextBackup(own: Responsibility) {
     const { config, disk } = this.#options;
-    const { local, hasOrigin, spans, ...stored } = await this.#listBackups(own.timeline);
+    const { local, hasBranchPoint, spans, ...stored } = await this.#listBackups(own.timeline);
     const plan = planBucket({
       ...stored,
       local: local.filter((each) => this.#isToUpload(own, each, each.name)),
       keep: config.keep,
       intervalMs: config.intervalMs,
     });
-    const name = originRecordName(own.timeline);
-    const origin = {
+    const name = branchPointRecordName(own.timeline);
+    const branchPoint = {
       path: join(recordsDirectory(config.directory), name),
       name: `${RECORDS_NAME}/${name}`,
     };
-    const next = !hasOrigin && disk.stat(origin.path) !== undefined ? origin : plan.upload;
-    return { next, newest: local.at(-1)?.name ?? "", hasOrigin, plan, spans };
+    const next =
+      !hasBranchPoint && disk.stat(branchPoint.path) !== undefined ? branchPoint : plan.upload;
+    return { next, newest: local.at(-1)?.name ?? "", hasBranchPoint, plan, spans };
   }
 
   /** The timeline's backups in the directory, oldest first, and in the bucket. */
@@ -279,7 +280,7 @@ export class BucketMirror {
     let segments: string[];
     do {
       segments = await this.#compare(own, plan, spans);
-      const timelines = spans.list(own.origin ? [own.origin] : []);
+      const timelines = spans.list(own.branchPoint ? [own.branchPoint] : []);
       ambiguous(latestMeansOthers(timelines, own.timeline, clock.unixMs()));
       if (plan.oldest === undefined || this.#forbidsDeletion) return;
       if (!(await this.#delete([...backups.splice(0), ...segments]))) return;
@@ -386,14 +387,14 @@ export class BucketMirror {
 }
 
 /**
- * A member that has joined lacks the origin, and may not read its record in the bucket. For a cluster that
+ * A member that has joined lacks the branch point, and may not read its record in the bucket. For a cluster that
  * began empty, it assumes that no other was there before; the founding members report if one was.
  */
-function withOrigin(own: Responsibility): Responsibility {
-  const { timeline, origin } = own;
-  if (origin !== undefined || generationOf(timeline) !== EMPTY_GENERATION) return own;
+function withBranchPoint(own: Responsibility): Responsibility {
+  const { timeline, branchPoint } = own;
+  if (branchPoint !== undefined || generationOf(timeline) !== EMPTY_GENERATION) return own;
   const start = { index: 0, revision: 1, unixMs: 0 };
-  return { ...own, origin: { cause: "bootstrapped", timeline, parent: undefined, ...start } };
+  return { ...own, branchPoint: { cause: "bootstrapped", timeline, parent: undefined, ...start } };
 }
 
 function earliestMs(segments: readonly Segment[], atMostMs: number): number {

@@ -5,7 +5,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { settlesWithin, type Timers } from "../../base/contracts/timers.ts";
 import { threadUrl } from "../../base/thread-url.ts";
 import type { BucketLag, TimelineId } from "../../core/archive/index.ts";
-import type { RecordedOrigin } from "../../member/index.ts";
+import type { RecordedBranchPoint } from "../../member/index.ts";
 import { WorkerProcess } from "../../platform/worker-process.ts";
 import type { BackupJob } from "./backup-process.ts";
 import type { BackupStatus } from "./backup-status.ts";
@@ -33,7 +33,7 @@ export interface BucketUploadsOptions extends OwnLogParent {
   /** Starts the bucket process; a simulation runs its code directly. */
   readonly start?: (parent: BucketParent) => Pick<WorkerProcess<BucketCalls>, "call" | "stop">;
   readonly timeline: () => Pick<MemberTimeline, "checked" | "checkBucket" | "leave">;
-  readonly origin: () => RecordedOrigin | undefined;
+  readonly branchPoint: () => RecordedBranchPoint | undefined;
   readonly otherMemberIds: () => readonly bigint[];
   readonly status: BackupStatus;
   readonly clock: Clock;
@@ -128,7 +128,7 @@ export class BucketUploads {
     status: BackupStatus["bucket"]["backups"],
     intervalMs: number,
   ) {
-    const { timeline, origin, otherMemberIds, clock, logger } = this.#options;
+    const { timeline, branchPoint, otherMemberIds, clock, logger } = this.#options;
     return new Uploads({
       pending: async () => {
         await timeline().checkBucket();
@@ -136,7 +136,7 @@ export class BucketUploads {
         if (checked === undefined) return undefined;
         const file = await this.#worker.call(next, {
           timeline: checked,
-          origin: origin(),
+          branchPoint: branchPoint(),
           otherMemberIds: otherMemberIds(),
         });
         return file && { ...file, done: () => {} };

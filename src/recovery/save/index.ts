@@ -7,7 +7,7 @@
  * `BackupJobs` connects them, for a member and for `etcdx backup`.
  *
  * Only the backup process changes the directory (`BackupDirectory`, `ArchiveService`, `ArchiveWriter`,
- * `Retention`). The main thread (`Backups`, `Archive`) calls it through `BackupVolume`. Only the bucket
+ * `Retention`). The main thread (`Backups`, `ArchiveSchedule`) calls it through `BackupVolume`. Only the bucket
  * process accesses the bucket (`BucketMirror`).
  *
  * Invariants: ADR 39, 42, 48, 49, 56 and 79. Not here: the order and the retention rules (`core/archive`), the

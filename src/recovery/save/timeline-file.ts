@@ -6,18 +6,18 @@ import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { readSmallFile, writeSmallFile } from "../../base/small-file.ts";
 import {
+  type BranchPoint,
   clusterOf,
   isTimelineId,
   nextTimeline,
-  type Origin,
   type TimelineId,
 } from "../../core/archive/index.ts";
 import {
+  branchPointPath,
   type DataPaths,
-  originPath,
-  type RecordedOrigin,
-  readOrigin,
-  writeOrigin,
+  type RecordedBranchPoint,
+  readBranchPoint,
+  writeBranchPoint,
 } from "../../member/index.ts";
 
 const BEGINNINGS = ["bootstrapped", "restored", "joined"] as const;
@@ -40,25 +40,25 @@ export interface LogAtStart {
 export class TimelineFile {
   readonly clusterId: bigint;
   readonly #disk: Disk;
-  readonly #path: string;
-  readonly #originPath: string;
+  readonly #timelineIdPath: string;
+  readonly #branchPointPath: string;
   #text: string;
-  #origin: RecordedOrigin | undefined;
+  #branchPoint: RecordedBranchPoint | undefined;
 
   constructor(disk: Disk, paths: DataPaths, log: LogAtStart) {
     const { clusterId, term, index, revision, unixMs, forcedTag } = log;
     this.clusterId = clusterId;
     this.#disk = disk;
-    this.#path = join(paths.member, "history");
+    this.#timelineIdPath = join(paths.member, "history");
     this.#text = this.#read() ?? clusterId.toString(16);
-    this.#originPath = originPath(paths);
-    this.#origin = readOrigin(disk, this.#originPath);
+    this.#branchPointPath = branchPointPath(paths);
+    this.#branchPoint = readBranchPoint(disk, this.#branchPointPath);
     if (term === 0) this.#setText("joined");
     else if (term === 1) {
       const cause = revision > 1 ? "restored" : "bootstrapped";
       // A restore has recorded more than the member can know.
-      if (this.#origin === undefined || this.#origin.timeline !== undefined)
-        this.#setOrigin({
+      if (this.#branchPoint === undefined || this.#branchPoint.timeline !== undefined)
+        this.#setBranchPoint({
           cause,
           timeline: undefined,
           parent: undefined,
@@ -74,8 +74,10 @@ export class TimelineFile {
   }
 
   /** Undefined if this member has not seen its timeline begin. */
-  get origin(): RecordedOrigin | undefined {
-    return this.id !== undefined && this.#origin?.timeline === this.id ? this.#origin : undefined;
+  get branchPoint(): RecordedBranchPoint | undefined {
+    return this.id !== undefined && this.#branchPoint?.timeline === this.id
+      ? this.#branchPoint
+      : undefined;
   }
 
   /** Undefined until the ID of a new log is known. */
@@ -90,33 +92,35 @@ export class TimelineFile {
   /** Sets the first ID of a new log. */
   begin(timeline: TimelineId): void {
     if (
-      this.#origin?.timeline === undefined &&
-      this.#origin !== undefined &&
+      this.#branchPoint?.timeline === undefined &&
+      this.#branchPoint !== undefined &&
       this.beginning !== "joined"
     )
-      this.#setOrigin({ ...this.#origin, timeline });
+      this.#setBranchPoint({ ...this.#branchPoint, timeline });
     this.#setText(timeline);
   }
 
   /** Leaves the current timeline for a new one. */
-  branch(timeline: TimelineId, origin: Omit<Origin, "parent">): void {
-    this.#setOrigin({ ...origin, timeline, parent: this.id });
+  branch(timeline: TimelineId, branchPoint: Omit<BranchPoint, "parent">): void {
+    this.#setBranchPoint({ ...branchPoint, timeline, parent: this.id });
     this.#setText(timeline);
   }
 
-  #setOrigin(origin: RecordedOrigin): void {
-    writeOrigin(this.#disk, this.#originPath, origin);
-    this.#origin = origin;
+  #setBranchPoint(branchPoint: RecordedBranchPoint): void {
+    writeBranchPoint(this.#disk, this.#branchPointPath, branchPoint);
+    this.#branchPoint = branchPoint;
   }
 
   #setText(text: TimelineId | Beginning): void {
     if (text === this.#text) return;
-    writeSmallFile(this.#disk, this.#path, `${text}\n`);
+    writeSmallFile(this.#disk, this.#timelineIdPath, `${text}\n`);
     this.#text = text;
   }
 
   #read(): string | undefined {
-    const text = this.#disk.stat(this.#path) && readSmallFile(this.#disk, this.#path).trim();
+    const text =
+      this.#disk.stat(this.#timelineIdPath) &&
+      readSmallFile(this.#disk, this.#timelineIdPath).trim();
     if (isTimelineId(text)) return clusterOf(text) === this.clusterId ? text : undefined;
     return BEGINNINGS.find((each) => each === text);
   }

@@ -7,7 +7,7 @@ import { ALLOCATION_KEYS, withAllocated } from "../../kubernetes/allocation.ts";
 import { locate } from "../../kubernetes/object-key.ts";
 import { isOpaqueObject, type Spec, StoredObject } from "../../kubernetes/stored-object.ts";
 import { readKeys } from "./read-back.ts";
-import { list } from "./read-surroundings.ts";
+import { list } from "./read-related-objects.ts";
 import { restoreKey } from "./restore-key.ts";
 import type { Step } from "./undo-plan.ts";
 import { type Cluster, callOptions } from "./undo-request.ts";

@@ -30,7 +30,7 @@ const OWNED_TYPES = ["pods", "replicasets", "controllerrevisions", "endpointslic
 const DERIVED_TYPES = [...OWNED_TYPES, "endpoints"];
 
 /** Keys are binary strings. */
-export interface Surroundings {
+export interface RelatedObjects {
   /** The Namespaces, definitions and volumes that the plan refers to, and that do not exist. */
   readonly absent: ReadonlySet<string>;
   /** The keys under each of `contentPrefixes` that could be read. */
@@ -82,19 +82,23 @@ export function ownedPrefixes(name: string, object: StoredObject): string[] {
 }
 
 /** Completes the steps that write objects, and leaves the others as they are. */
-export function planObjects(steps: readonly Step[], around: Surroundings, nowMs: number): Step[] {
+export function planObjects(
+  steps: readonly Step[],
+  related: RelatedObjects,
+  nowMs: number,
+): Step[] {
   const objects = new Map<string, StoredObject>();
   for (const { name, action, before } of steps) {
     const object = action === "restore" ? StoredObject.of(name, before?.value) : undefined;
     if (object !== undefined) objects.set(name, object);
   }
   const plan: Plan = {
-    ...around,
+    ...related,
     nowMs,
     steps: new Map(steps.map((step) => [step.name, step])),
     objects,
     byUid: new Map([...objects.values()].map((object) => [object.metadata.uid, object])),
-    taken: takenAddresses(steps, around.services),
+    taken: takenAddresses(steps, related.services),
   };
   const planned = steps.map((step) => {
     if (step.action === "delete" && step.now !== undefined) return removal(step, step.now, plan);
@@ -106,18 +110,21 @@ export function planObjects(steps: readonly Step[], around: Surroundings, nowMs:
     return missing === undefined ? { ...step, round: ROUND.opaque } : conflict(step, missing);
   });
   const results = withoutOrphans(planned, objects);
-  const owners = keptOwners(results, around.adopted);
+  const owners = keptOwners(results, related.adopted);
   if (owners.size === 0) return results;
   // Other steps may have relied on their removal.
   const rest = steps.map((step) => {
     const reason = owners.get(step.name);
     return reason === undefined ? step : conflict(step, reason);
   });
-  return planObjects(rest, around, nowMs);
+  return planObjects(rest, related, nowMs);
 }
 
 /** The keys whose removal would take an older object along, each with the reason. */
-function keptOwners(steps: readonly Step[], adopted: Surroundings["adopted"]): Map<string, string> {
+function keptOwners(
+  steps: readonly Step[],
+  adopted: RelatedObjects["adopted"],
+): Map<string, string> {
   const writes = new Map(steps.filter(isWrite).map((step) => [step.name, step]));
   const staysOwned = ({ name, owner = "" }: Adoption): boolean => {
     const step = writes.get(name);
@@ -137,7 +144,7 @@ function keptOwners(steps: readonly Step[], adopted: Surroundings["adopted"]): M
   return reasons;
 }
 
-interface Plan extends Surroundings {
+interface Plan extends RelatedObjects {
   readonly nowMs: number;
   readonly steps: ReadonlyMap<string, Step>;
   /** The objects that come back, by their keys and by their UIDs. */
@@ -150,8 +157,8 @@ interface Plan extends Surroundings {
 const shown = (name: string): string => escapeForTerminal(bytesOf(name));
 
 export function conflict(step: Step, reason: string): Step {
-  const lack = `${shown(step.name)} is left as it is: ${reason}`;
-  return { ...step, action: "conflict", reason, lack };
+  const omission = `${shown(step.name)} is left as it is: ${reason}`;
+  return { ...step, action: "conflict", reason, omission };
 }
 
 function restoration(step: Step, object: StoredObject, plan: Plan): Step {
@@ -182,14 +189,14 @@ function restoration(step: Step, object: StoredObject, plan: Plan): Step {
   for (const address of addresses) plan.taken.set(address, name);
   // A kubelet does not start a pod again that it has begun to stop.
   const isReplaced = isOther || (now?.isTerminating === true && object.is("Pod"));
-  const lack = lostData(step, object, plan) ?? lostDefinition(step, plan);
+  const omission = lostData(step, object, plan) ?? lostDefinition(step, plan);
   const isDerived = step.isDerived ?? (object.isControlled || isAutomatic(name));
   return {
     ...step,
     isReplaced,
     isDerived,
     round: roundOf(step, object, plan),
-    ...(lack && { lack }),
+    ...(omission && { omission }),
   };
 }
 
@@ -350,7 +357,7 @@ function addressesOf({ spec }: StoredObject): string[] {
 /** A Service that the plan deletes directly gives up its addresses. */
 function takenAddresses(
   steps: readonly Step[],
-  services: Surroundings["services"],
+  services: RelatedObjects["services"],
 ): Map<string, string> {
   const isFreed = ({ action, now }: Step) =>
     action === "delete" && now !== undefined && !needsTermination(now);

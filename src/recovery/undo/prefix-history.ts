@@ -8,7 +8,7 @@ import { binaryString } from "../../base/binary-string.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
 import { withinRateLimits } from "../../client/index.ts";
-import type { Archive } from "../history/archive.ts";
+import type { ArchiveReader } from "../history/archive.ts";
 import {
   covers,
   endOfArchive,
@@ -115,9 +115,13 @@ async function joinedHistory(undo: Undo, listed: ListedArchive, mayRepeat: boole
   return liveHistory(undo, point, advice);
 }
 
-async function open({ target, oldest, reporter }: Undo, archive: Archive, source: ArchiveSource) {
+async function open(
+  { target, oldest, reporter }: Undo,
+  archive: ArchiveReader,
+  source: ArchiveSource,
+) {
   try {
-    for (const text of (await archive.open(source)).notices) reporter.notice(text);
+    for (const text of (await archive.open(source)).notices) reporter.note(text);
   } catch (cause) {
     const isLive = target.kind === "revision" && target.revision >= oldest;
     if (!isLive || !(cause instanceof OperatingError)) throw cause;
@@ -131,8 +135,9 @@ export function otherMeanings(
   { catalog: { timelines, timeline }, target }: ArchiveSource,
   flags: string,
 ): string[] {
-  const { origin, lowestRevision = 0 } = timelines.find((each) => each.timeline === timeline) ?? {};
-  if (target.kind !== "revision" || target.revision <= (origin?.revision ?? 0)) return [];
+  const { branchPoint, lowestRevision = 0 } =
+    timelines.find((each) => each.timeline === timeline) ?? {};
+  if (target.kind !== "revision" || target.revision <= (branchPoint?.revision ?? 0)) return [];
   if (flags === "" && target.revision < lowestRevision) return [];
   return timelines
     .filter((each) => each.timeline !== timeline)
@@ -162,12 +167,12 @@ async function checkUnusedArchive(
   const lost = `To bring back the keys that the archive has last, run: ${undo.commands.undoDeleted(end)}`;
   if (revision <= end)
     throw new OperatingError(`${problem}; omit --from to use the cluster's. ${lost}`);
-  undo.reporter.notice(`${problem}, so this undo uses only the cluster's history. ${lost}`);
+  undo.reporter.note(`${problem}, so this undo uses only the cluster's history. ${lost}`);
 }
 
 async function archivedHistory(
   undo: Undo,
-  archive: Archive,
+  archive: ArchiveReader,
   source: ArchiveSource,
   advice: string,
   mayRepeat: boolean,
@@ -220,7 +225,7 @@ function acceptSeparation(
     throw new OperatingError(
       `not changed: ${separation} To bring back the archive's keys of revision ${targetRevision} that are missing now, run: ${commands.undoDeleted(targetRevision)}`,
     );
-  reporter.notice(
+  reporter.note(
     `${separation} This undo brings back only missing keys, with the archive's values. To list those with other values, use: ${commands.diffFrom(targetRevision)}`,
   );
   if (changes.untilRevision <= archivedRevision) return;
@@ -232,7 +237,7 @@ function acceptSeparation(
 }
 
 /** All changes up to the end of the archive. `isUntilOpen`: it ends before the time of `--until`. */
-async function archivedChanges(undo: Undo, archive: Archive) {
+async function archivedChanges(undo: Undo, archive: ArchiveReader) {
   const { until, range, selection } = undo;
   const given = until?.kind === "revision" ? until.revision : Infinity;
   const changes = new KeyChanges(until === undefined ? 0 : given, selection);
@@ -266,7 +271,11 @@ function separationOf(
 }
 
 /** Adds the keys that the archive has unchanged since the target, and that the cluster has lost or replaced. */
-async function addMissingKeys(undo: Undo, archive: Archive, changes: KeyChanges): Promise<void> {
+async function addMissingKeys(
+  undo: Undo,
+  archive: ArchiveReader,
+  changes: KeyChanges,
+): Promise<void> {
   const present = await clusterSource({ ...undo, revision: 0 });
   for await (const { key, one, other } of pairsByKey(archive, present, undo.range)) {
     if (one === undefined || one.createRevision === other?.createRevision) continue;
@@ -277,7 +286,7 @@ async function addMissingKeys(undo: Undo, archive: Archive, changes: KeyChanges)
 
 async function addChangesAfterGap(
   { range, history, isDeletedOnly, reporter, doubts, commands }: Undo,
-  archive: Archive,
+  archive: ArchiveReader,
   targetRevision: number,
   changes: KeyChanges,
 ) {
@@ -290,7 +299,7 @@ async function addChangesAfterGap(
     );
   await changes.addAll(history.changes(range, oldest, true));
   const problem = `${unknown}; a key that was deleted on purpose in them would come back`;
-  if (isDeletedOnly) reporter.notice(problem);
+  if (isDeletedOnly) reporter.note(problem);
   else
     doubts.push(
       `${problem}. To bring back all missing keys, run: ${commands.undoDeleted(targetRevision)}`,

@@ -7,7 +7,7 @@ import { prefixRange } from "../../base/key-range.ts";
 import { definitionKey, isEditable, locate, rootsWith } from "../../kubernetes/object-key.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
 import { clusterSource } from "../history/cluster-source.ts";
-import { type Adoption, removesObject, type Surroundings } from "./plan-objects.ts";
+import { type Adoption, type RelatedObjects, removesObject } from "./plan-objects.ts";
 import { readKeys } from "./read-back.ts";
 import type { Step } from "./undo-plan.ts";
 import type { Cluster } from "./undo-request.ts";
@@ -27,7 +27,7 @@ export interface Candidate {
 export async function readAdoptions(
   cluster: Cluster,
   steps: readonly Step[],
-): Promise<Surroundings["adopted"]> {
+): Promise<RelatedObjects["adopted"]> {
   const removed = steps.filter(removesObject);
   const roots = new Set(removed.flatMap(({ name }) => rootsWith(locate(name)?.root ?? "")));
   // An owner in a namespace has its dependents there.
@@ -65,7 +65,7 @@ export async function readAdoptions(
 export function adoptionsAmong(
   candidates: readonly Candidate[],
   removed: ReadonlySet<string>,
-): Surroundings["adopted"] {
+): RelatedObjects["adopted"] {
   const links = candidates.flatMap(
     (each) => each.object?.owners.map((uid) => ({ uid, each })) ?? [],
   );

@@ -13,7 +13,7 @@ import { equalBytes } from "../../base/bytes.ts";
 import { type KeyRange, prefixRange } from "../../base/key-range.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { isRpcError, withinRateLimits } from "../../client/index.ts";
-import type { Archive } from "../history/archive.ts";
+import type { ArchiveReader } from "../history/archive.ts";
 import { type ClusterReading, clusterSource } from "../history/cluster-source.ts";
 import { eachPair, pairsByKey } from "../history/key-source.ts";
 import { isReadable } from "../history/past.ts";
@@ -42,7 +42,7 @@ export interface LiveRevisions {
 
 /** @param highest the last revision of the archive's timeline, which a gap may separate from `archive` */
 export async function relationOf(
-  archive: Archive,
+  archive: ArchiveReader,
   highest: number,
   cluster: Cluster,
   { oldest, current }: LiveRevisions,
@@ -61,7 +61,7 @@ export async function relationOf(
 
 /** Compares the range at the revision that the archive has reached; undefined if the cluster cannot read that one. */
 export async function relationAt(
-  archive: Archive,
+  archive: ArchiveReader,
   cluster: Cluster,
   { current }: LiveRevisions,
 ): Promise<Relation | undefined> {
@@ -70,7 +70,7 @@ export async function relationAt(
   return withinRateLimits({}, () => compareExactly(pairsOfRange(archive, cluster, revision)));
 }
 
-async function compareAtEnd(archive: Archive, cluster: Cluster): Promise<Relation> {
+async function compareAtEnd(archive: ArchiveReader, cluster: Cluster): Promise<Relation> {
   const lastPut = await archive.lastPut();
   async function* pairs() {
     yield* pairsOfRange(archive, cluster, archive.revision);
@@ -92,7 +92,7 @@ async function compareExactly(pairs: AsyncIterable<Compared>, lastPut?: KeyValue
   return { kind: "same", sharedRevision: upTo(shared, lastPut), isDisjoint: false } as const;
 }
 
-async function compareWithPresent(archive: Archive, cluster: Cluster): Promise<Relation> {
+async function compareWithPresent(archive: ArchiveReader, cluster: Cluster): Promise<Relation> {
   const { revision } = archive;
   async function* pairs() {
     yield* pairsOfRange(archive, cluster, 0);
@@ -132,7 +132,7 @@ interface Compared {
   readonly isDenied?: boolean;
 }
 
-async function* pairsOfRange(archive: Archive, cluster: Cluster, revision: number) {
+async function* pairsOfRange(archive: ArchiveReader, cluster: Cluster, revision: number) {
   const source = await clusterSource({ ...cluster, revision });
   for await (const pair of pairsByKey(archive, source, cluster.range))
     yield { ...pair, revision } as Compared;
@@ -153,7 +153,7 @@ async function* samples(pairs: readonly KeyValue[], cluster: Cluster, revision: 
 }
 
 /** The key of the last put, and the first keys, as the archive has them now. */
-async function otherPairs(archive: Archive): Promise<KeyValue[]> {
+async function otherPairs(archive: ArchiveReader): Promise<KeyValue[]> {
   const lastPut = await archive.lastPut();
   return [
     ...(lastPut ? await firstPairs(archive, { key: lastPut.key }) : []),
@@ -161,7 +161,7 @@ async function otherPairs(archive: Archive): Promise<KeyValue[]> {
   ];
 }
 
-async function firstPairs(archive: Archive, range: KeyRange): Promise<KeyValue[]> {
+async function firstPairs(archive: ArchiveReader, range: KeyRange): Promise<KeyValue[]> {
   const pairs: KeyValue[] = [];
   for await (const pair of eachPair(archive, range)) if (pairs.push(pair) === SAMPLE_KEYS) break;
   return pairs;

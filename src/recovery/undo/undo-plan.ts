@@ -68,7 +68,7 @@ export interface Step {
   /** The steps of one round are written concurrently, and before those of the next. */
   readonly round?: number;
   /** What remains to be done, or cannot come back. */
-  readonly lack?: string;
+  readonly omission?: string;
   /** Those of its writes, once they are done. */
   readonly revisions?: readonly number[];
 }

@@ -37,7 +37,7 @@ export interface UndoSources extends Cluster {
   /** Undefined to use only the cluster's history. */
   readonly archive: ArchiveLocation | undefined;
   readonly withArchive: WithArchive;
-  readonly reporter: Pick<Reporter, "notice">;
+  readonly reporter: Pick<Reporter, "note">;
   /** Commands for the same keys and the same cluster, which a message can suggest. */
   readonly commands: {
     undoDeleted(revision: number): string;

@@ -26,6 +26,7 @@ export {
 export { resetCrashCount } from "./crash-count.ts";
 export { checkKind, DataDirError, type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
 export { dnsMembers, registryMembers } from "./discovery/index.ts";
+export { readFingerprintFile, writeFingerprintFile } from "./fingerprint-file.ts";
 export { localData } from "./local-data.ts";
 export { removeMarker, writeMarker } from "./marker-files.ts";
 export type { FoundingOptions, Joining, MemberState } from "./member-state.ts";
@@ -35,7 +36,6 @@ export {
   openMember,
   openReceivedStore,
 } from "./open-member.ts";
-export { readClusterOrigin, writeClusterOrigin } from "./origin-file.ts";
 export { type ArrivingState, installReceivedStore, receiveStore } from "./received-store.ts";
 export type { LocalDisk, Rejoining, StartPlan } from "./rejoin.ts";
 export { rejoinedIds } from "./rejoined-ids.ts";

@@ -7,8 +7,8 @@ import { readMetadata, Wal } from "../../core/wal/index.ts";
 import { decodeMetadata } from "../../member/index.ts";
 import { checkStore, isCorruptStore, memberIdsIn, type StoredState } from "./check-store.ts";
 import type { DataPaths } from "./data-dir.ts";
+import { readFingerprintFile } from "./fingerprint-file.ts";
 import { hasMarker, rejoinMarker } from "./marker-files.ts";
-import { readClusterOrigin } from "./origin-file.ts";
 import { rejoinedIds } from "./rejoined-ids.ts";
 
 /** What a start has learned of the data: nothing, that the last run reported corruption, or that it is corrupt. */
@@ -36,7 +36,7 @@ export function localData(
   const identity = metadata
     ? decodeMetadata(metadata)
     : hasStore || hasWal
-      ? readClusterOrigin(disk, paths)?.identity
+      ? readFingerprintFile(disk, paths)?.identity
       : undefined;
   const needsPeers = isReadable && identity !== undefined && state() === "incomplete";
   return {

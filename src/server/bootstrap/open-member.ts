@@ -24,6 +24,7 @@ import { checkStore, corruptStoreError, isCorruptStore } from "./check-store.ts"
 import { CORRECTED_TEXT, recordCorruption, reportCorruptMeta } from "./corruption-record.ts";
 import { markRunning, resetCrashCount } from "./crash-count.ts";
 import { CorruptDataDirError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
+import { removeFingerprintFile } from "./fingerprint-file.ts";
 import {
   type ClusterAt,
   forceNewCluster,
@@ -49,7 +50,6 @@ import {
   type StateOptions,
   stateOf,
 } from "./member-state.ts";
-import { removeClusterOrigin } from "./origin-file.ts";
 import { rebuildIfDerived } from "./rebuild-derived.ts";
 import { rebuildFromWal } from "./rebuild-from-wal.ts";
 import { placeReceivedStore } from "./received-store.ts";
@@ -188,7 +188,7 @@ async function begin(
   const applied = checkStore(disk, paths)?.boundary.consistentIndex ?? 0;
   if (applied > 0) throw withoutLog(paths);
   const first = await firstState(disk, paths, options);
-  removeClusterOrigin(disk, paths);
+  removeFingerprintFile(disk, paths);
   forgetFailures(disk, paths);
   const opened = await withStore(disk, paths, options, first);
   const { memberId, clusterId } = opened.state.identity;

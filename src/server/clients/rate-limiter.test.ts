@@ -60,7 +60,7 @@ function limited(...texts: string[]) {
       if (code === 0) successes++;
       else state.error = message;
     };
-    const origin = {
+    const callerInfo = {
       metadata: Metadata.of([]),
       peerAddress,
       certificateName,
@@ -68,14 +68,14 @@ function limited(...texts: string[]) {
     };
     const listener = { bufferedBytes: 0, onMessage: () => true, onEnd, onReleased() {} };
     for (let at = 0; at < count; at++) {
-      const call = calls.begin("/t/M", origin, listener);
+      const call = calls.begin("/t/M", callerInfo, listener);
       call.send(new Uint8Array(10));
       call.halfClose();
     }
     return successes;
   };
   const openWatch = (): void => {
-    const origin = {
+    const callerInfo = {
       metadata: Metadata.of([]),
       peerAddress: "10.0.0.1:7",
       certificateName: undefined,
@@ -85,7 +85,7 @@ function limited(...texts: string[]) {
       state.endCode = code;
     };
     const listener = { bufferedBytes: 0, onMessage: () => true, onEnd, onReleased() {} };
-    calls.begin("/t/Watch", origin, listener).send(new Uint8Array(1));
+    calls.begin("/t/Watch", callerInfo, listener).send(new Uint8Array(1));
   };
   return { clock, state, served, delays, openWatch };
 }

@@ -51,7 +51,7 @@ async function openStreams(count: number) {
     () => toClients.retry(),
   );
   const clients = LocalCalls.of(passed.methods, systemClock);
-  const origin = { metadata: Metadata.of([]), peerAddress: "test", certificateName: undefined };
+  const callerInfo = { metadata: Metadata.of([]), peerAddress: "test", certificateName: undefined };
   const listener = {
     bufferedBytes: 0,
     onMessage: (message: Uint8Array) => result.got.push(Buffer.from(message).toString()) > 0,
@@ -59,7 +59,7 @@ async function openStreams(count: number) {
     onReleased() {},
   };
   for (let at = 0; at < count; at++) {
-    clients.begin("/t/Watch", { ...origin, deadlineMs: undefined }, listener);
+    clients.begin("/t/Watch", { ...callerInfo, deadlineMs: undefined }, listener);
   }
   while (streams.length < count) await new Promise(setImmediate);
   return result;
@@ -151,10 +151,10 @@ test("a paused handler gets one window of requests, and the rest when it resumes
     served.held,
   );
   const fromMember: RingReader = new RingReader(answers, passed.take, () => {});
-  const origin = { metadata: Metadata.of([]), peerAddress: "test", certificateName: undefined };
+  const callerInfo = { metadata: Metadata.of([]), peerAddress: "test", certificateName: undefined };
   const listener = { bufferedBytes: 0, onMessage: () => true, onEnd() {}, onReleased() {} };
   const clients = LocalCalls.of(passed.methods, systemClock);
-  const call = clients.begin("/t/In", { ...origin, deadlineMs: undefined }, listener);
+  const call = clients.begin("/t/In", { ...callerInfo, deadlineMs: undefined }, listener);
   for (let at = 0; at < 5000; at++) call.send(Buffer.from("request"));
   for (let turn = 0; turn < 10; turn++) await new Promise(setImmediate);
   expect(crossed).toBeLessThan(300);

@@ -4,7 +4,7 @@ import { bytesIn, EMPTY_BYTES } from "../../base/bytes.ts";
 import { FREED_BYTES_MIN, joinBytes } from "../../base/free-bytes.ts";
 import {
   type AnswerListener,
-  type CallOrigin,
+  type CallerInfo,
   type HeldBytes,
   type LocalCall,
   type LocalCalls,
@@ -67,7 +67,7 @@ export class WorkerRpcDispatcher {
   readonly #calls: LocalCalls;
   readonly #paths: readonly string[];
   readonly #thread: Thread;
-  readonly #callers = new Array<CallOrigin | undefined>(CALLERS_MAX).fill(undefined);
+  readonly #callers = new Array<CallerInfo | undefined>(CALLERS_MAX).fill(undefined);
 
   constructor(
     calls: LocalCalls,
@@ -124,11 +124,11 @@ export class WorkerRpcDispatcher {
     if (caller === undefined || path === undefined) return;
     const client = new (isUnary ? UnaryClient : StreamClient)(id, this.#thread);
     this.#thread.open[id] = client;
-    const origin =
+    const callerInfo =
       timeoutMs === NO_TIMEOUT
         ? caller
         : { ...caller, deadlineMs: this.#calls.nowMs() + timeoutMs };
-    const call = this.#calls.begin(path, origin, client);
+    const call = this.#calls.begin(path, callerInfo, client);
     client.call = call;
     if (!isUnary) return;
     call.send(request);
@@ -141,7 +141,7 @@ export class WorkerRpcDispatcher {
   }
 }
 
-function callerFrom(payload: Buffer): CallOrigin {
+function callerFrom(payload: Buffer): CallerInfo {
   const { fields, ...connection }: CallerText = JSON.parse(payload.toString());
   const metadata = Metadata.of(fields);
   return { metadata, certificateName: undefined, ...connection, deadlineMs: undefined };

@@ -11,9 +11,9 @@ import type { ConfigLine } from "./config-line.ts";
 import { type Environment, readEnvironment } from "./environment.ts";
 import {
   type Evaluated,
+  type EvaluationContext,
   evaluate,
   type Problem,
-  type Surroundings,
   WITHOUT_MEANING,
 } from "./evaluate.ts";
 import type { FlagRow } from "./flag-row.ts";
@@ -59,15 +59,15 @@ export function checkConfig(
   argv: readonly string[],
   environment: Environment,
   readFile: ReadFile,
-  around: Surroundings,
+  context: EvaluationContext,
 ): ConfigReport {
-  const line = parseCommandLine(argv, removedFlagsOf(around.programName));
+  const line = parseCommandLine(argv, removedFlagsOf(context.programName));
   if (line.kind === "help") throw new InvariantError("a call for help has no configuration");
   const problems: string[] = [...line.refusals];
   const [word] = line.rest;
   if (word !== undefined) problems.push(wordRefusal(word));
   const warnings: string[] = [];
-  const findings = evaluate(line, environment, readFile, around);
+  const findings = evaluate(line, environment, readFile, context);
   let found = findings.next();
   for (; found.done !== true; found = findings.next()) {
     const { value } = found;

@@ -7,7 +7,7 @@ import { parseCommandLine } from "./command-line.ts";
 import type { ReadFile } from "./config-file.ts";
 import type { ConfigLine } from "./config-line.ts";
 import type { Environment } from "./environment.ts";
-import { evaluate, type Problem, type Surroundings } from "./evaluate.ts";
+import { type EvaluationContext, evaluate, type Problem } from "./evaluate.ts";
 import { formatHelp, formatUsage } from "./help.ts";
 import { hintFor } from "./hints.ts";
 import { removedFlagsOf } from "./removed-flags.ts";
@@ -17,7 +17,7 @@ import { ADVERTISE_CLIENT_URLS_MISSING, wordRefusal } from "./validate.ts";
 
 const CALLER = "config/load.ts";
 
-export interface LoadOptions extends Surroundings {
+export interface LoadOptions extends EvaluationContext {
   /** The program and its arguments, for the log line "Running: ". */
   readonly commandLine?: readonly string[];
   readonly runtime?: RuntimeFacts;

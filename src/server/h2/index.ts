@@ -48,7 +48,7 @@ export { GrpcEndpoint, type GrpcEndpointOptions } from "./endpoint.ts";
 export { HeldBytes } from "./held-bytes.ts";
 export { HeldStream } from "./held-stream.ts";
 export { heldTooMuch, type KeepaliveOptions, REQUEST_RESERVE_SHARE } from "./limits.ts";
-export { type AnswerListener, type CallOrigin, type LocalCall, LocalCalls } from "./local-call.ts";
+export { type AnswerListener, type CallerInfo, type LocalCall, LocalCalls } from "./local-call.ts";
 export { Metadata } from "./metadata.ts";
 export type { Method } from "./method-table.ts";
 export type { IsExempt } from "./request-queue.ts";

@@ -28,7 +28,7 @@ import { type CallHost, ServerCall } from "./server-call.ts";
 import { failUnreadable } from "./unreadable.ts";
 
 /** The caller of a call. */
-export interface CallOrigin extends Omit<CallInfo, "path" | "ended"> {}
+export interface CallerInfo extends Omit<CallInfo, "path" | "ended"> {}
 
 /** The events of a call for its caller. */
 export interface AnswerListener {
@@ -113,14 +113,14 @@ export class LocalCalls implements CallHost {
    * Begins a call of an existing method. Its handler runs within `halfClose`, or at once if it has
    * a stream: the listener may be called before this returns.
    */
-  begin(path: string, origin: CallOrigin, listener: AnswerListener): LocalCall {
+  begin(path: string, callerInfo: CallerInfo, listener: AnswerListener): LocalCall {
     const entry = this.#methods.find(path);
     invariant(entry !== undefined, `no method ${path}`);
     const { method, counters } = entry;
     if (method.kind === "unary") {
-      return new LocalUnaryCall(this, counters, origin, listener, method.handler);
+      return new LocalUnaryCall(this, counters, callerInfo, listener, method.handler);
     }
-    const call = new LocalStreamCall(this, counters, origin, listener);
+    const call = new LocalStreamCall(this, counters, callerInfo, listener);
     call.open(method.handler);
     return call;
   }
@@ -141,20 +141,20 @@ abstract class LocalServerCall extends ServerCall {
   constructor(
     host: LocalCalls,
     counters: MethodCounters,
-    origin: CallOrigin,
+    callerInfo: CallerInfo,
     listener: AnswerListener,
   ) {
-    super(host, counters, origin.deadlineMs);
+    super(host, counters, callerInfo.deadlineMs);
     this.host = host;
     this.listener = listener;
-    this.metadata = origin.metadata;
-    this.peerAddress = origin.peerAddress;
-    this.localAddress = origin.localAddress;
-    this.disablesPush = origin.disablesPush;
-    this.certificateName = origin.certificateName;
-    this.hasClientLeft = origin.hasClientLeft;
-    this.cannotWait = origin.cannotWait;
-    if (origin.deadlineMs !== undefined) host.wheel.add(this, host.nowMs());
+    this.metadata = callerInfo.metadata;
+    this.peerAddress = callerInfo.peerAddress;
+    this.localAddress = callerInfo.localAddress;
+    this.disablesPush = callerInfo.disablesPush;
+    this.certificateName = callerInfo.certificateName;
+    this.hasClientLeft = callerInfo.hasClientLeft;
+    this.cannotWait = callerInfo.cannotWait;
+    if (callerInfo.deadlineMs !== undefined) host.wheel.add(this, host.nowMs());
   }
 
   protected sendEnd(code: number, message: string): void {
@@ -199,11 +199,11 @@ class LocalUnaryCall extends LocalServerCall implements UnaryCall, LocalCall {
   constructor(
     host: LocalCalls,
     counters: MethodCounters,
-    origin: CallOrigin,
+    callerInfo: CallerInfo,
     listener: AnswerListener,
     handler: UnaryHandler,
   ) {
-    super(host, counters, origin, listener);
+    super(host, counters, callerInfo, listener);
     this.#handler = handler;
   }
 

@@ -2,7 +2,7 @@
 
 import type { Socket } from "node:net";
 import { GrpcCode } from "../../base/grpc-code.ts";
-import type { CallOrigin, LocalCalls } from "../h2/index.ts";
+import type { CallerInfo, LocalCalls } from "../h2/index.ts";
 import type { HttpRequest, HttpResponse } from "../net/index.ts";
 import { respondFailure } from "./answers.ts";
 import { type BodyLimits, JsonDocuments, TooLargeError } from "./json-documents.ts";
@@ -72,9 +72,9 @@ export class JsonGateway {
     const documents = new JsonDocuments(request, this.#limits);
     try {
       const { calls, certificateNameOf } = this.#options;
-      const origin = originOf(request, calls.nowMs(), certificateNameOf);
-      if (route.requestStream) await this.#converse(route, documents, origin, response);
-      else await this.#ask(route, documents, origin, response);
+      const callerInfo = callerInfoOf(request, calls.nowMs(), certificateNameOf);
+      if (route.requestStream) await this.#converse(route, documents, callerInfo, response);
+      else await this.#ask(route, documents, callerInfo, response);
     } catch (error) {
       // If the body ends early, there is no client left to answer.
       if (response.destroyed || request.errored !== null) return;
@@ -91,21 +91,21 @@ export class JsonGateway {
   async #ask(
     route: Route,
     documents: JsonDocuments,
-    origin: CallOrigin,
+    callerInfo: CallerInfo,
     response: HttpResponse,
   ): Promise<void> {
     const { calls } = this.#options;
     const message = encodeJson(route.request.typeName, (await documents.next()) ?? EMPTY);
     documents.release();
     if (response.destroyed) return;
-    if (isLate(origin, calls)) {
+    if (isLate(callerInfo, calls)) {
       return respondFailure(response, GrpcCode.deadlineExceeded, "context deadline exceeded");
     }
     const { typeName } = route.response;
     const exchange = route.responseStream
       ? new StreamExchange(typeName, response, calls, this.#nextTurn)
       : new UnaryExchange(typeName, response, calls);
-    const call = calls.begin(route.path, origin, exchange);
+    const call = calls.begin(route.path, callerInfo, exchange);
     response.on("close", () => call.cancel());
     if (exchange instanceof StreamExchange) exchange.onDrain = () => call.drained();
     call.send(message);
@@ -117,12 +117,12 @@ export class JsonGateway {
   async #converse(
     route: Route,
     documents: JsonDocuments,
-    origin: CallOrigin,
+    callerInfo: CallerInfo,
     response: HttpResponse,
   ): Promise<void> {
     const { calls } = this.#options;
     const exchange = new StreamExchange(route.response.typeName, response, calls, this.#nextTurn);
-    const call = calls.begin(route.path, origin, exchange);
+    const call = calls.begin(route.path, callerInfo, exchange);
     response.on("close", () => call.cancel());
     exchange.onDrain = () => call.drained();
     try {
@@ -139,7 +139,7 @@ export class JsonGateway {
   }
 }
 
-function isLate({ deadlineMs }: CallOrigin, calls: LocalCalls): boolean {
+function isLate({ deadlineMs }: CallerInfo, calls: LocalCalls): boolean {
   return deadlineMs !== undefined && deadlineMs <= calls.nowMs();
 }
 
@@ -153,11 +153,11 @@ function refusalOf(error: unknown): [code: number, message: string] {
  * Identifies the caller of a request by its token or its connection's certificate. Only headers
  * meant for gRPC are passed on. Throws a `JsonError` for an invalid time limit.
  */
-function originOf(
+function callerInfoOf(
   { headersDistinct, socket }: HttpRequest,
   nowMs: number,
   certificateNameOf: (socket: Socket) => string | undefined,
-): CallOrigin {
+): CallerInfo {
   const fields: (readonly [name: string, value: string])[] = [];
   for (const [name, values = []] of Object.entries(headersDistinct)) {
     const known = name.startsWith(METADATA_PREFIX) ? name.slice(METADATA_PREFIX.length) : undefined;

@@ -2,13 +2,13 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import { ETCD_VERSION, MIN_CLUSTER_VERSION } from "../../api/versions.ts";
-import { isSameOrigin } from "../../core/startup/index.ts";
+import { isSameFingerprint } from "../../core/startup/index.ts";
 
 export const CLUSTER_ID_HEADER = "X-Etcd-Cluster-ID";
 export const VERSION_HEADER = "X-Server-Version";
 const MIN_VERSION_HEADER = "X-Min-Cluster-Version";
 const FROM_HEADER = "X-Server-From";
-const ORIGIN_HEADER = "X-Etcdx-Origin";
+const FINGERPRINT_HEADER = "X-Etcdx-Origin";
 /** The member that dials a stream accepts batches of renewals on it, in this version of their format. */
 const RENEWALS_HEADER = "X-Etcdx-Renewals";
 const RENEWALS_VERSION = "1";
@@ -26,7 +26,7 @@ export interface PeerIdentity {
   /** Its peer URLs. */
   readonly peerUrls: readonly string[];
   /** The state that its cluster was bootstrapped or restored with, if it knows that. */
-  readonly origin?: string | undefined;
+  readonly initialFingerprint?: string | undefined;
   /** Its memory for the changes of one entry, if the others must keep to that. */
   readonly entryBytesMax?: number | undefined;
 }
@@ -61,7 +61,7 @@ export function requestHeaders(own: PeerIdentity, to?: bigint): Record<string, s
     headers[RENEWALS_HEADER] = RENEWALS_VERSION;
     if (own.entryBytesMax !== undefined) headers[ENTRY_BYTES_HEADER] = String(own.entryBytesMax);
   }
-  if (own.origin !== undefined) headers[ORIGIN_HEADER] = own.origin;
+  if (own.initialFingerprint !== undefined) headers[FINGERPRINT_HEADER] = own.initialFingerprint;
   return headers;
 }
 
@@ -112,7 +112,10 @@ export function refusalOf(
     minimum <= (minorOf(ETCD_VERSION) ?? 0);
   if (!isCompatible) return { status: 412, text: "incompatible version" };
   const refusal = clusterRefusal(headers, own);
-  if (refusal !== undefined || isSameOrigin(headerText(headers, ORIGIN_HEADER), own.origin))
+  if (
+    refusal !== undefined ||
+    isSameFingerprint(headerText(headers, FINGERPRINT_HEADER), own.initialFingerprint)
+  )
     return refusal;
   return { status: 412, text: "the members were not restored from the same snapshot" };
 }

@@ -56,11 +56,13 @@ test("a timeout names the limit that the caller has set last", async () => {
 test("a dial ends a second after the election timeout, with an address or a name", async () => {
   const port = await silentPort();
   const client = new PeerClient({ electionTimeoutMs: 10 });
-  const dials = ["http://127.0.0.1", "https://127.0.0.1", "http://localhost"].map((origin) => {
-    const url = `${origin}:${port}`;
-    const asked = client.ask({ url, path: "/", method: "GET", timeoutMs: 60_000 });
-    return expect(asked).rejects.toThrow("no connection within 1010 ms");
-  });
+  const dials = ["http://127.0.0.1", "https://127.0.0.1", "http://localhost"].map(
+    (initialFingerprint) => {
+      const url = `${initialFingerprint}:${port}`;
+      const asked = client.ask({ url, path: "/", method: "GET", timeoutMs: 60_000 });
+      return expect(asked).rejects.toThrow("no connection within 1010 ms");
+    },
+  );
   await Promise.all(dials);
 });
 

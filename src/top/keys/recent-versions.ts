@@ -16,8 +16,8 @@ const CHANGES_ENOUGH = 100;
 /** Of the revisions that may be watched, which leaves a margin for the writes until the watch starts. */
 const WATCHED_SHARE = 0.8;
 const NO_LONG_WATCH = {
-  notice: () => {},
-  doubt: (text: string) => {
+  note: () => {},
+  refuseUnlessForced: (text: string) => {
     throw new OperatingError(text);
   },
 };

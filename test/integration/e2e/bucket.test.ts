@@ -13,7 +13,7 @@ import {
 import { basename, join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { originRecordName } from "../../../src/member/index.ts";
+import { branchPointRecordName } from "../../../src/member/index.ts";
 import {
   archiveSegmentName,
   backupNameWith,
@@ -360,7 +360,7 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
         backup,
         `archive/${archiveSegmentName({ timeline, unixMs, ...ids, ...range })}`,
         `.records/${objectRecordName({ backup, ...ids, bytes: 0 })}`,
-        `.records/${originRecordName(timeline)}`,
+        `.records/${branchPointRecordName(timeline)}`,
       ];
     };
     const [expired, recent, last] = [

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterService, KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import type { RecordedBackup } from "../../../src/core/archive/index.ts";
-import { originRecordName, writeOrigin } from "../../../src/member/index.ts";
+import { branchPointRecordName, writeBranchPoint } from "../../../src/member/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import {
   archiveSegmentName,
@@ -40,7 +40,7 @@ function writeTimeline(directory: string, month: number, model: RecordedBackup):
   const empty = join(directory, `../empty-${month}`);
   writeFileSync(empty, "");
   const origin = { timeline, parent: undefined, index: 0, revision: 1, unixMs: startMs };
-  writeOrigin(disk, join(recordsDirectory(directory), originRecordName(timeline)), {
+  writeBranchPoint(disk, join(recordsDirectory(directory), branchPointRecordName(timeline)), {
     ...origin,
     cause: "restored",
   });

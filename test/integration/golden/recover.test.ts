@@ -14,7 +14,7 @@ import { utilProgram } from "../../../src/commands/util/index.ts";
 import { writeRequest } from "../../../src/core/apply/index.ts";
 import { EntryType } from "../../../src/core/raft/index.ts";
 import { lastValidSnapshot, Wal } from "../../../src/core/wal/index.ts";
-import { OUTVOTED_TEXT, writeOrigin } from "../../../src/member/index.ts";
+import { OUTVOTED_TEXT, writeBranchPoint } from "../../../src/member/index.ts";
 import { buildRestored } from "../../../src/offline/build/restore-build.ts";
 import { type RestoreRequest, restoreSnapshot } from "../../../src/offline/restore.ts";
 import { FileLock } from "../../../src/platform/file-lock.ts";
@@ -231,7 +231,7 @@ test("a member without backups is not refused because another has seen a fork", 
   }
   const fork = { cause: "forked", timeline: "a.2.5", parent: "a.1.5" } as const;
   const path = join(folder, "n0/member/timeline-origin");
-  writeOrigin(disk, path, { ...fork, index: 1, revision: 1, unixMs: 0 });
+  writeBranchPoint(disk, path, { ...fork, index: 1, revision: 1, unixMs: 0 });
   await succeed("recover D/n0 D/n1 --data-dir D/made");
 });
 

@@ -33,7 +33,7 @@ test(
 test.each<[Defect, number, RegExp]>([
   ["uploads plaintext", 1, /^plaintext/],
   ["checks only at its start", 3, /^deleted/],
-  ["infers the origin", 42, /^restore/],
+  ["infers the branch point", 42, /^restore/],
   ["schedules by wall time", 20, /^resumption/],
   ["measures attempts", 5, /^lag/],
   ["forgets its files after a failed upload", 5, /^timeline/],

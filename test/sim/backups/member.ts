@@ -30,14 +30,14 @@ const BACKUP_BYTES = 512;
 export type Defect =
   | "uploads plaintext"
   | "checks only at its start"
-  | "infers the origin"
+  | "infers the branch point"
   | "schedules by wall time"
   | "measures attempts"
   | "forgets its files after a failed upload"
   | "keeps the files of replaced members"
   | "demands the last state";
 
-export interface Surroundings {
+export interface MemberSetup {
   readonly bucket: SimBucket;
   readonly defect: Defect | undefined;
   readonly peers: () => readonly SimMember[];
@@ -61,11 +61,11 @@ export class SimMember {
   savedCount = 0;
   isStopped = false;
 
-  constructor(cluster: SimCluster, machine: Machine, around: Surroundings) {
+  constructor(cluster: SimCluster, machine: Machine, setup: MemberSetup) {
     const { disk, memberId, joinedAt } = machine;
     const { clock, term, settings } = cluster;
     const { status } = this;
-    const { defect, peers } = around;
+    const { defect, peers } = setup;
     this.#cluster = cluster;
     this.memberId = memberId;
     const identity = { clusterId: cluster.id, memberId };
@@ -121,9 +121,9 @@ export class SimMember {
     const startProcess = (parent: BucketParent) => {
       const accept = (upload = ""): void => {
         if (this.isStopped) throw new Error("the process was killed");
-        if (/\.(db|seg)(\.age)?$/.test(upload)) around.uploaded(upload);
+        if (/\.(db|seg)(\.age)?$/.test(upload)) setup.uploaded(upload);
         if (settings.isEncrypted && /\.(db|seg)$/.test(upload))
-          around.violated(`plaintext: ${upload}`);
+          setup.violated(`plaintext: ${upload}`);
         if (defect === "measures attempts" && upload)
           parent.restorable({ ...cluster.position, unixMs: clock.unixMs() });
       };
@@ -139,7 +139,7 @@ export class SimMember {
           (end) => "memberId" in end && end.memberId === memberId && !entries.has(end.index ?? 0),
         );
       };
-      const s3 = around.bucket.client(disk, accept);
+      const s3 = setup.bucket.client(disk, accept);
       const deleteObject = async (url: string): Promise<void> => {
         const index = segmentAt(url)?.lastIndex ?? positionInName(basename(url))?.index ?? Infinity;
         if (defect !== "keeps the files of replaced members" || index > joinedAt)
@@ -156,8 +156,8 @@ export class SimMember {
         listNames: async (path) => disk.list(path),
       });
       const call = async (name: "upload", argument: never) => {
-        around.calls.count++;
-        return mirror[name](argument).finally(() => around.calls.count--);
+        setup.calls.count++;
+        return mirror[name](argument).finally(() => setup.calls.count--);
       };
       return { call: call as never, stop: () => {} };
     };
@@ -169,7 +169,7 @@ export class SimMember {
           applied,
           start: startProcess,
           timeline: () => this.#timeline,
-          origin: () => file.origin,
+          branchPoint: () => file.branchPoint,
           otherMemberIds: () => peers().map((peer) => peer.memberId),
         })
       : undefined;
@@ -180,7 +180,10 @@ export class SimMember {
       ofPeers: async () => peers().flatMap((peer) => peer.file.id ?? []),
       ofDirectory: async () => [],
       continuesDirectory: (id) =>
-        directory.continues(id, defect === "infers the origin" ? undefined : file.origin),
+        directory.continues(
+          id,
+          defect === "infers the branch point" ? undefined : file.branchPoint,
+        ),
       continuesBucket: uploads && ((id) => uploads.continues(id)),
       firstRequestTag: async () => log.firstRequestTag(cluster.log.length),
       position: () => cluster.position,

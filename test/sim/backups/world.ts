@@ -7,7 +7,7 @@ import { basename } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { OperatingError } from "../../../src/base/operating-error.ts";
 import { fingerprintOf, REVISIONS_AHEAD } from "../../../src/core/archive/index.ts";
-import { originPath, writeOrigin } from "../../../src/member/index.ts";
+import { branchPointPath, writeBranchPoint } from "../../../src/member/index.ts";
 import { backupTime, positionInName, segmentAt } from "../../../src/recovery/files/index.ts";
 import { readCatalog } from "../../../src/recovery/read/catalog.ts";
 import { chainsTo } from "../../../src/recovery/read/choose-base.ts";
@@ -232,7 +232,7 @@ export class World {
     const cluster = new SimCluster(id, this.#newDisks(), this.#newClock(), source.settings);
     Object.assign(cluster, { last, revision: last.revision + REVISIONS_AHEAD });
     const { index, revision } = last;
-    const origin = {
+    const branchPoint = {
       cause: "restored",
       timeline: undefined,
       parent,
@@ -240,7 +240,8 @@ export class World {
       revision,
       unixMs: this.#time.unixMs(),
     } as const;
-    for (const { disk } of cluster.machines) writeOrigin(disk, originPath(PATHS), origin);
+    for (const { disk } of cluster.machines)
+      writeBranchPoint(disk, branchPointPath(PATHS), branchPoint);
     this.#add(cluster);
   }
 
@@ -359,7 +360,7 @@ export class World {
     this.outcomes[restored === undefined ? "refused" : "exact"]++;
     // A fork shows only once the member that has found it has uploaded a file of its new timeline.
     const isUnpublished = ({ file }: SimMember): boolean =>
-      file.origin?.cause === "forked" &&
+      file.branchPoint?.cause === "forked" &&
       !this.#bucket.paths.some((path) => path.includes(`-${file.id}-`));
     if (restored === undefined || this.#running.some(({ members }) => members.some(isUnpublished)))
       return;
@@ -473,7 +474,7 @@ export class World {
     if (restored === undefined && (this.#isTrialOrCopy(life) || this.#hasCopy(life))) {
       const isReported = life.members.some(({ status }) => status.isAmbiguous.bucket);
       // Members that have joined do not know when their timeline began.
-      const hasFounder = life.members.some(({ file }) => file.origin !== undefined);
+      const hasFounder = life.members.some(({ file }) => file.branchPoint !== undefined);
       this.#require(isReported || !hasFounder, "alert: no member reports the refusal");
       await this.#pruneOthers(timeline);
     }

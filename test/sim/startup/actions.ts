@@ -141,7 +141,7 @@ function bootstrap(world: World, at: number, cluster: number): World {
     id: initialId(at),
     log,
     content: "",
-    origin: "",
+    initialFingerprint: "",
   } as const;
   const next = withMachine(world, at, { volume, announced: undefined });
   return { ...next, bootstraps: world.bootstraps + Number(isNew) };
@@ -193,9 +193,11 @@ export function quorumOf(
   if (leader === undefined) return undefined;
   const followers = new Map<number, Member>();
   for (const at of intact) {
-    const { cluster, origin, id } = machineOf(world, at).volume;
+    const { cluster, initialFingerprint, id } = machineOf(world, at).volume;
     const member = memberAt(leader.log, at);
-    const isAccepted = cluster === leader.cluster && rules.isSameOrigin(origin, leader.origin);
+    const isAccepted =
+      cluster === leader.cluster &&
+      rules.isSameFingerprint(initialFingerprint, leader.initialFingerprint);
     if (isAccepted && member?.id === realId(id ?? 0)) followers.set(at, member);
   }
   const votersIn = (members: Iterable<Member>): number =>

@@ -17,7 +17,11 @@ import { Wal } from "../../../src/core/wal/index.ts";
 import { dataPaths, encodeMetadata } from "../../../src/member/index.ts";
 import { checkData } from "../../../src/server/bootstrap/check-data.ts";
 import { CorruptDataDirError } from "../../../src/server/bootstrap/data-dir.ts";
-import { localData, writeClusterOrigin, writeMarker } from "../../../src/server/bootstrap/index.ts";
+import {
+  localData,
+  writeFingerprintFile,
+  writeMarker,
+} from "../../../src/server/bootstrap/index.ts";
 import { SimDisk } from "../../support/harness/sim-disk.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
@@ -42,7 +46,7 @@ type Files = ReadonlyMap<string, Uint8Array>;
 async function memberFiles(recordsSyncedEnd: boolean): Promise<Files> {
   const disk = new SimDisk();
   disk.makeDirectory(PATHS.member);
-  writeClusterOrigin(disk, PATHS, { identity: IDENTITY, origin: undefined });
+  writeFingerprintFile(disk, PATHS, { identity: IDENTITY, initialFingerprint: undefined });
   const options = { ...START.wal, recordsSyncedEnd };
   const wal = Wal.create(disk, PATHS.wal, encodeMetadata(IDENTITY), options);
   const durable = { isDurable: true, patienceMs: 0 };

@@ -90,7 +90,7 @@ describe("the model finds the violation when", () => {
       real.startupStep({ ...view, peers: view.peers.map((peer) => ({ ...peer, isUnused: true })) }),
     );
     // Without the second safeguard, which etcd members lack.
-    const unguarded = { ...rules, isSameOrigin: () => true };
+    const unguarded = { ...rules, isSameFingerprint: () => true };
     expect(() => explore(unguarded, [["restored", "restored", "empty"]])).toThrow(
       "different histories",
     );
@@ -103,8 +103,8 @@ describe("the model finds the violation when", () => {
     );
   });
 
-  test("members do not compare their origins", () => {
-    const rules: Rules = { ...real, isSameOrigin: () => true };
+  test("members do not compare their fingerprints", () => {
+    const rules: Rules = { ...real, isSameFingerprint: () => true };
     expect(() =>
       explore(rules, [["intact", "restored by etcdutl", "restored by etcdutl"]]),
     ).toThrow("different histories");

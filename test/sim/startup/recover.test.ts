@@ -11,7 +11,7 @@ import {
   type EntryId,
   endOf,
   hasAllCommitted,
-  planRecovery,
+  planRepair,
 } from "../../../src/core/startup/index.ts";
 import { listSegments, readRuns, runEntries, Wal } from "../../../src/core/wal/index.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
@@ -99,7 +99,7 @@ test("a recovered state is a member's log, and the printed guarantee is true", (
   for (let seed = 1; seed <= SEEDS; seed++) {
     const { disk, members, committed, stores, wals } = scenario(seed);
     const runs = wals.flatMap((wal) => wal.runs);
-    const plan = planRecovery(stores, runs);
+    const plan = planRepair(stores, runs);
     if (plan === undefined) {
       expect(stores.length + runs.filter(({ base }) => base === 0).length, `seed ${seed}`).toBe(0);
       continue;

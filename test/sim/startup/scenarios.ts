@@ -41,14 +41,14 @@ function machineWith(rules: Rules, kind: DiskKind, at: number, count: number): M
   const initial = initialLog(count);
   const started = `${initial} ${initial.replaceAll("initial", "start")}`;
   const own = { state: "intact", cluster: ORIGINAL_CLUSTER, id: initialId(at) } as const;
-  const intact: Volume = { ...own, log: `${started} write`, content: "", origin: "" };
+  const intact: Volume = { ...own, log: `${started} write`, content: "", initialFingerprint: "" };
   const restored = (content: string, source: string | undefined): Machine => {
     const cluster = Number(
       rules.restoredClusterId(BigInt(ORIGINAL_CLUSTER), source, sha1) % 1_000_000n,
     );
     // An etcd member, or one of an earlier release, has only the cluster ID to go by.
-    const origin = source === undefined ? content : undefined;
-    return { volume: { ...own, cluster, log: initial, content, origin } };
+    const initialFingerprint = source === undefined ? content : undefined;
+    return { volume: { ...own, cluster, log: initial, content, initialFingerprint } };
   };
   switch (kind) {
     case "intact":
@@ -82,12 +82,14 @@ function machineWith(rules: Rules, kind: DiskKind, at: number, count: number): M
           id: 20 + at,
           log: `initial:${20 + at}`,
           content: "e",
-          origin: "e",
+          initialFingerprint: "e",
         },
       };
     case "from another cluster": {
       const log = started.replaceAll(":1", ":3");
-      return { volume: { ...own, cluster: 3, id: 30 + at, log, content: "f", origin: "f" } };
+      return {
+        volume: { ...own, cluster: 3, id: 30 + at, log, content: "f", initialFingerprint: "f" },
+      };
     }
   }
 }

@@ -10,7 +10,10 @@ import type { Member } from "../../../src/core/membership/index.ts";
 import type * as recovery from "../../../src/core/startup/index.ts";
 
 /** The decisions under test; a test replaces one to show that the model notices. */
-export type Rules = Pick<typeof recovery, "startupStep" | "restoredClusterId" | "isSameOrigin">;
+export type Rules = Pick<
+  typeof recovery,
+  "startupStep" | "restoredClusterId" | "isSameFingerprint"
+>;
 
 /** Entries separated by spaces: `initial`, `learner`, `voter`, `promote`, `remove`, `start` with an ID; `write`. */
 export type Log = string;
@@ -23,7 +26,7 @@ export interface Volume {
   readonly log: Log;
   /** The keys before the first entry, which Raft does not compare; undefined until a joiner has them. */
   readonly content?: string | undefined;
-  readonly origin?: string | undefined;
+  readonly initialFingerprint?: string | undefined;
   readonly marker?: number | undefined;
 }
 
@@ -111,9 +114,10 @@ export function withVolume(world: World, at: number, change: Partial<Volume>): W
 const volumeKeys = new WeakMap<Volume, string>();
 
 function volumeKey(volume: Volume): string {
-  const { state, cluster, id, log, content, origin, marker } = volume;
+  const { state, cluster, id, log, content, initialFingerprint, marker } = volume;
   const key =
-    volumeKeys.get(volume) ?? `${state} ${cluster}/${id} [${log}] ${content} ${origin} ${marker}`;
+    volumeKeys.get(volume) ??
+    `${state} ${cluster}/${id} [${log}] ${content} ${initialFingerprint} ${marker}`;
   volumeKeys.set(volume, key);
   return key;
 }

@@ -13,7 +13,7 @@ import { sha1 } from "../../../src/base/sha1.ts";
 import { futureVoterId } from "../../../src/core/membership/index.ts";
 import { REJOINS_PER_DAY_MAX } from "../../../src/core/startup/index.ts";
 import { dataPaths } from "../../../src/member/index.ts";
-import type { RecoverRequest } from "../../../src/offline/recover/recover.ts";
+import type { RecoverRequest } from "../../../src/offline/repair/recover.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { recordRejoin } from "../../../src/server/bootstrap/rejoined-ids.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";

@@ -3,11 +3,11 @@
 // What `util recover --salvage` does and prints, in the campaign's process. A new process and its thread
 // would take half of a case's CPU time.
 
-import { lossText } from "../../../src/commands/util/recover/recovery-text.ts";
+import { lossText } from "../../../src/commands/util/recover/repair-text.ts";
 import { buildRestored, type RestoreNote } from "../../../src/offline/build/restore-build.ts";
-import { chooseRecovery } from "../../../src/offline/recover/choose-recovery.ts";
-import { inspectDataDir } from "../../../src/offline/recover/inspect-data-dir.ts";
-import { type RecoverRequest, recover } from "../../../src/offline/recover/recover.ts";
+import { chooseRepair } from "../../../src/offline/repair/choose-repair.ts";
+import { inspectDataDir } from "../../../src/offline/repair/inspect-data-dir.ts";
+import { type RecoverRequest, recover } from "../../../src/offline/repair/recover.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 
 export async function recoverHere(
@@ -16,7 +16,7 @@ export async function recoverHere(
 ): Promise<string> {
   const disk = new NodeDisk();
   const all = directories.map((dataDir) => inspectDataDir({ disk, dataDir, walDir: "" }));
-  const best = chooseRecovery(disk, await Promise.all(all), true);
+  const best = chooseRepair(disk, await Promise.all(all), true);
   const notes: RestoreNote[] = [];
   const note = (about: RestoreNote): void => void notes.push(about);
   const hooks = { report: () => {}, note, signal: new AbortController().signal };

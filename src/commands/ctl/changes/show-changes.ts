@@ -92,7 +92,7 @@ async function showList(
   if (lines.length > 0) records.tell([`To revert: ${undoCommand(call, session, "CHANGE")}\n`]);
   if (list.beginsAfter === undefined) return;
   const begin = `the history begins after revision ${list.beginsAfter}${sources.listed ? "" : "; --from reads an archive"}`;
-  if (values.changed("since")) reporter.lack(begin);
+  if (values.changed("since")) reporter.reportIncomplete(begin);
   else records.tell([`Earlier changes are unknown: ${begin}.\n`]);
 }
 
@@ -111,12 +111,12 @@ function filterOf({ values }: Call): (change: Change) => boolean {
   const [namespaces, authors] = [values.list("namespace"), values.list("by")];
   const prefix = binaryString(encodeText(values.text("prefix")));
   const keepsRoutine = values.bool("all");
-  return ({ places, author, touches, isOfKubernetes, isRoutine }) =>
+  return ({ places, author, effects, isOfKubernetes, isRoutine }) =>
     (keepsRoutine || !isRoutine) &&
     (namespaces.length === 0 || (isOfKubernetes && namespaces.some((name) => places.has(name)))) &&
     (authors.length === 0 ||
       authors.some((name) => author.replace(/^\(/, "").startsWith(name.replace(/^\(/, "")))) &&
-    (prefix === "" || [...touches.keys()].some((name) => name.startsWith(prefix)));
+    (prefix === "" || [...effects.keys()].some((name) => name.startsWith(prefix)));
 }
 
 function hiddenText({ routine, programs, dropped }: ChangeList, older: number): string {
@@ -132,11 +132,11 @@ function hiddenText({ routine, programs, dropped }: ChangeList, older: number): 
 
 function showOne(call: Call, session: Session, records: Records, change: Change): void {
   records.tell([`${cellsOf(change).join("  ")}\n\n`]);
-  for (const [name, touch] of [...change.touches].sort(([a], [b]) => (a < b ? -1 : 1))) {
+  for (const [name, effect] of [...change.effects].sort(([a], [b]) => (a < b ? -1 : 1))) {
     const [key, action, { isCascade, fields, before, after }] = [
       bytesOf(name),
-      verbOf(touch),
-      touch,
+      verbOf(effect),
+      effect,
     ];
     if (action === undefined) continue;
     records.write(
@@ -170,7 +170,7 @@ function cellsOf(change: Change): string[] {
 }
 
 function membersOf(change: Change) {
-  const { id, first, last, unixMs, isTimeExact, author, touches } = change;
+  const { id, first, last, unixMs, isTimeExact, author, effects } = change;
   return {
     change: id,
     time: isoTime(unixMs),
@@ -180,7 +180,7 @@ function membersOf(change: Change) {
     what: whatOf(change),
     first_revision: first,
     last_revision: last,
-    keys: touches.size,
+    keys: effects.size,
   };
 }
 

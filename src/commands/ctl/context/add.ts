@@ -162,5 +162,5 @@ async function checkConnection(call: Call, options: ClientOptions): Promise<void
     throw new CommandFailure(ExitCode.badConnection, text);
   }
   if (clusters.size > 1) throw badArguments("not saved: the endpoints are of different clusters");
-  for (const problem of problems) call.reporter.notice(problem);
+  for (const problem of problems) call.reporter.note(problem);
 }

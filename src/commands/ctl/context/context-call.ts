@@ -2,7 +2,7 @@
 
 import { printable } from "../../../base/terminal-text.ts";
 import type { Argument, Call } from "../../../cli/command.ts";
-import { readSurroundings } from "../../../cli/connect.ts";
+import { readCallSettings } from "../../../cli/connect.ts";
 import { CONNECTION_FLAGS, withoutConnection } from "../../../cli/contexts/connection-source.ts";
 import type { ContextStore } from "../../../cli/contexts/context-store.ts";
 import { badArguments } from "../../../cli/failures/exit-code.ts";
@@ -22,7 +22,7 @@ export async function withRecords(call: Call, work: (records: Records) => void):
   const flag = [...CONNECTION_FLAGS, CONTEXT].find((name) => call.values.changed(name));
   if (flag !== undefined) throw badArguments(`this command connects to nothing: omit --${flag}`);
   const environment = withoutConnection(call.environment);
-  const { format } = readSurroundings({ ...call, environment }, { ignoresCurrentContext: true });
+  const { format } = readCallSettings({ ...call, environment }, { ignoresCurrentContext: true });
   const records = await Records.open(call, format);
   work(records);
   records.flush();

@@ -30,7 +30,7 @@ function run(call: Call): Promise<number> {
     if (name !== undefined) store.read(name);
     const variable = overridingVariable(environment, name);
     if (variable !== undefined)
-      reporter.doubt(
+      reporter.refuseUnlessForced(
         `in this shell, ${variable} overrides the current context; run: unset ${variable}`,
       );
     store.use(name);

@@ -46,7 +46,7 @@ export async function archivedSides(
   const later = sourceOf(listed, end, revision === 0 ? "--until" : "--to-rev");
   const [from, to] = [source, later].map(({ catalog }) => catalog.timeline);
   if (from && to && from !== to)
-    call.reporter.notice(
+    call.reporter.note(
       `this compares timeline ${from} with timeline ${to}; --timeline selects one for both`,
     );
   return { before, after: side(later) };

@@ -62,7 +62,7 @@ export async function listHistory(call: Call): Promise<number> {
     records.tell([await (archive ? fromArchive(listing, archive) : fromCluster(listing)), "\n"]);
     // The output shows the keys that an unused --exclude has not excluded.
     for (const { flag, text } of selection.unused)
-      if (flag !== "exclude") reporter.notice(unusedText(flag, text, "changed key"));
+      if (flag !== "exclude") reporter.note(unusedText(flag, text, "changed key"));
   } finally {
     records.flush();
   }
@@ -128,7 +128,7 @@ function fromCluster(listing: Listing): Promise<string> {
       const { latest: last } = await revisionsOf(until, "--until", times);
       const compacted = `the revisions before ${oldest} have been compacted; --from reads them from an archive`;
       if (last < oldest) throw new CommandFailure(ExitCode.error, compacted);
-      if (first < oldest) call.reporter.lack(compacted);
+      if (first < oldest) call.reporter.reportIncomplete(compacted);
       const versions = versionsAfter(history, range, Math.max(first, oldest), times);
       const readEarlier: ReadEarlier = async ({ key, revision }) => {
         try {

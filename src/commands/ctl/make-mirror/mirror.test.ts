@@ -43,7 +43,12 @@ afterEach(() => {
 
 function mirror(options: Partial<MirrorOptions>): Mirror {
   const defaults = { prefix: "a/", destinationPrefix: undefined, revision: 0, operationsMax: 128 };
-  return new Mirror({ ...clients, ...defaults, reporter: { doubt: () => {} }, ...options });
+  return new Mirror({
+    ...clients,
+    ...defaults,
+    reporter: { refuseUnlessForced: () => {} },
+    ...options,
+  });
 }
 
 const put = (key: string, modRevision: number) => ({ kv: { key: bytes(key), modRevision } });

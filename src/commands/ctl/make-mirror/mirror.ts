@@ -40,7 +40,7 @@ export interface MirrorOptions {
   readonly operationsMax: number;
   /** Reads a long backlog without a watch. Undefined to watch from any revision, as etcdctl does. */
   readonly history?: ClusterHistory | undefined;
-  readonly reporter: Pick<Reporter, "doubt">;
+  readonly reporter: Pick<Reporter, "refuseUnlessForced">;
 }
 
 /** Copies keys from one cluster to another and keeps following. */
@@ -106,7 +106,7 @@ export class Mirror {
   }
 
   #doubtWatch(revisions: number, cause: string): void {
-    this.#options.reporter.doubt(
+    this.#options.reporter.refuseUnlessForced(
       `a watch that starts ${revisions} revisions back can stall etcd's writes, and is needed because ${cause}. Omit --rev to copy the present keys instead`,
     );
   }

@@ -50,7 +50,7 @@ export function archivedVersion(
         ? found.before !== undefined && found.before.modRevision <= revision
         : now !== undefined;
     if (gap !== undefined && !isProven)
-      call.reporter.doubt(`the key may have had other versions: ${gap}`);
+      call.reporter.refuseUnlessForced(`the key may have had other versions: ${gap}`);
     return found.before;
   });
 }

@@ -17,7 +17,7 @@ import { revisionsText } from "../../../recovery/changes/find-change.ts";
 import { allocate } from "../../../recovery/undo/allocate.ts";
 import { planObjects } from "../../../recovery/undo/plan-objects.ts";
 import { readBack } from "../../../recovery/undo/read-back.ts";
-import { readSurroundings } from "../../../recovery/undo/read-surroundings.ts";
+import { readRelatedObjects } from "../../../recovery/undo/read-related-objects.ts";
 import { isWrite, LOCK, type Step } from "../../../recovery/undo/undo-plan.ts";
 import { type Cluster, callOptions } from "../../../recovery/undo/undo-request.ts";
 import { LEASE_DENIED, writePlan } from "../../../recovery/undo/write-plan.ts";
@@ -40,22 +40,24 @@ export interface PlanRun {
 export async function runPlan(run: PlanRun, given: readonly Step[]): Promise<readonly Step[]> {
   const { call, cluster, records } = run;
   const { values, reporter } = call;
-  const around = await readSurroundings(cluster, given);
-  let steps = planObjects(given, around, Date.now());
+  const related = await readRelatedObjects(cluster, given);
+  let steps = planObjects(given, related, Date.now());
   await preview(run, steps);
-  const doubts = [...run.doubts(steps), ...around.doubts];
+  const doubts = [...run.doubts(steps), ...related.doubts];
   if (doubts.length > 0 && !values.bool("force")) writeRecords(records, steps, true);
   records.flush();
-  reporter.doubt(...doubts);
+  reporter.refuseUnlessForced(...doubts);
   const count = steps.filter(isWrite).length;
   if (!values.bool("dry-run") && count > 0) {
     confirm(run, count);
     steps = await write(run, steps);
   }
   writeRecords(records, steps, values.bool("dry-run"));
-  for (const { lack } of steps) if (lack !== undefined) reporter.lack(lack);
+  for (const { omission } of steps) if (omission !== undefined) reporter.reportIncomplete(omission);
   if (steps.some(({ reason }) => reason === LEASE_DENIED))
-    reporter.lack("some keys with leases were skipped: permission denied; repeat this as root");
+    reporter.reportIncomplete(
+      "some keys with leases were skipped: permission denied; repeat this as root",
+    );
   return steps;
 }
 
@@ -101,8 +103,8 @@ async function preview({ call, cluster, records, summary }: PlanRun, steps: read
     records.tell([`Values are shown for the first ${SHOWN.keys} keys; diff --values shows all.\n`]);
   for (const step of steps)
     if (step.action === "exclude" && step.reason !== undefined) records.tell(lineOf(step));
-  for (const { action, lack } of steps)
-    if (lack !== undefined && action !== "conflict") records.tell([`Note: ${lack}\n`]);
+  for (const { action, omission } of steps)
+    if (omission !== undefined && action !== "conflict") records.tell([`Note: ${omission}\n`]);
   records.tell(summary(steps).map((line) => `${line}\n`));
   if (steps.some(({ reason }) => reason === LOCK))
     records.tell([
@@ -134,11 +136,11 @@ async function write(run: PlanRun, steps: readonly Step[]): Promise<Step[]> {
     records.tell([`To take this back: ${commandFor(run, `undo --revisions ${revisions}`, [])}\n`]);
   records.flush();
   if (!(await allocate(cluster, results)))
-    call.reporter.lack(
+    call.reporter.reportIncomplete(
       "the ports and addresses of some Services could not be reserved; create no Service for three minutes",
     );
   for (const [{ name }, fate] of await readBack(cluster, results))
-    call.reporter.lack(
+    call.reporter.reportIncomplete(
       `${escapeForTerminal(bytesOf(name))} has not stayed: ${fate}; etcdx changes --all shows by whom`,
     );
   return results;

@@ -25,7 +25,7 @@ import { whatOf } from "../../../recovery/changes/summary.ts";
 import { timelineOfCluster } from "../../../recovery/read/choose-timeline.ts";
 import { otherMeanings } from "../../../recovery/undo/prefix-history.ts";
 import { readKeys } from "../../../recovery/undo/read-back.ts";
-import { olderPairs } from "../../../recovery/undo/read-surroundings.ts";
+import { olderPairs } from "../../../recovery/undo/read-related-objects.ts";
 import { expiredAmong } from "../../../recovery/undo/read-undo.ts";
 import { isWrite } from "../../../recovery/undo/undo-plan.ts";
 import type { Cluster } from "../../../recovery/undo/undo-request.ts";
@@ -59,24 +59,24 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
       : await changeOfRevisions(quiet, range, [id, ...more]);
     const start = binaryString(encodeText(prefix));
     const isSelected = (name: string): boolean => name.startsWith(start) && selection.has(name);
-    const touches = new Map([...change.touches].filter(([name]) => isSelected(name)));
+    const effects = new Map([...change.effects].filter(([name]) => isSelected(name)));
     // Helm writes its record last.
     const nearby = change.nearby.filter((it) => it.revision < change.last && isSelected(it.name));
-    const present = await readKeys(cluster, touches.keys());
-    const leases = new Set([...touches.values()].flatMap(({ before }) => before?.lease || []));
+    const present = await readKeys(cluster, effects.keys());
+    const leases = new Set([...effects.values()].flatMap(({ before }) => before?.lease || []));
     const expiredLeases = await expiredAmong(cluster, [...leases]);
     const doubts = selection.unused.map(
       ({ flag, text }) => `${unusedText(flag, text, "key of the change")}; correct it, or omit it`,
     );
     doubts.push(...(await otherHistories(sources, range, id.first)));
-    if (touches.size === 0)
+    if (effects.size === 0)
       doubts.push(
         `the change has no key under ${printable(prefix)}, or none that the selection includes`,
       );
-    const parts = values.changed("change") ? await selectedParts(cluster, change, touches) : [];
+    const parts = values.changed("change") ? await selectedParts(cluster, change, effects) : [];
     const mixed = mixedDoubts({ call, session }, change, parts, nearby, prefix);
     const later = gaps.filter(({ revision }) => revision >= change.first).map(({ text }) => text);
-    const left = change.touches.size - touches.size;
+    const left = change.effects.size - effects.size;
     const title = values.changed("change")
       ? `Change ${change.id} (${printable(whatOf(change))})`
       : "Those revisions";
@@ -97,11 +97,11 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
           ...(planned.some(({ action }) => action === "delete") ? later : []),
         ],
       },
-      planChange(rules, { touches, present, expiredLeases }),
+      planChange(rules, { effects, present, expiredLeases }),
     );
     for (const { name, reason, isDerived } of steps)
       if (reason === CHANGED && !isDerived)
-        reporter.lack(
+        reporter.reportIncomplete(
           `${escapeForTerminal(bytesOf(name))} was written at the same moment; repeat the command`,
         );
   }).finally(() => records.flush());
@@ -132,7 +132,7 @@ async function selectedParts(
 /** Empty if the change is known to be one action, and all of it. */
 function mixedDoubts(
   query: { readonly call: Call; readonly session: Session },
-  { id, touches, isOfKubernetes }: Change,
+  { id, effects, isOfKubernetes }: Change,
   parts: readonly (readonly string[])[],
   nearby: Change["nearby"],
   prefix: string,
@@ -141,12 +141,12 @@ function mixedDoubts(
   if (count < 2) return [];
   const lineOf = (names: readonly string[], what?: string, more: number[] = []): string => {
     const wanted = new Set(names);
-    const own = new Map([...touches].filter(([name]) => wanted.has(name)));
-    const written = [...own.values()].flatMap((touch) => touch.revisions);
+    const own = new Map([...effects].filter(([name]) => wanted.has(name)));
+    const written = [...own.values()].flatMap((effect) => effect.revisions);
     const revisions = revisionsText([...new Set([...written, ...more])]);
     const words = `undo --revisions ${revisions}`;
     const command = commandFor(query, words, prefix ? ["--prefix"] : [], prefix || undefined);
-    return `  ${what ?? printable(whatOf({ touches: own, isOfKubernetes }))}: ${command}`;
+    return `  ${what ?? printable(whatOf({ effects: own, isOfKubernetes }))}: ${command}`;
   };
   const revisionsOf = (writes: typeof nearby) => writes.map(({ revision }) => revision);
   const others = [...Map.groupBy(nearby, ({ name }) => name)].slice(0, PARTS_MAX);

@@ -46,8 +46,8 @@ export async function undoPrefix(call: Call, prefix: string): Promise<number> {
       },
       planUndo(query, facts),
     );
-    for (const text of noticesOf(query, facts, steps)) call.reporter.notice(text);
-    for (const text of lacksOf(query, facts, steps)) call.reporter.lack(text);
+    for (const text of noticesOf(query, facts, steps)) call.reporter.note(text);
+    for (const text of lacksOf(query, facts, steps)) call.reporter.reportIncomplete(text);
   }).finally(() => records.flush());
   return ExitCode.success;
 }

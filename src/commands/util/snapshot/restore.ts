@@ -160,7 +160,7 @@ async function run(call: Call): Promise<number> {
   await longWork(call, { isOfEtcd: true, note }, (outside) =>
     restoreSnapshot(disk, request, members, {
       ...outside,
-      confirm: () => call.reporter.doubt(...doubts),
+      confirm: () => call.reporter.refuseUnlessForced(...doubts),
     }),
   );
   if (isHelped) terminal.out(resultOf(request, revision, members.length));
@@ -170,7 +170,7 @@ async function run(call: Call): Promise<number> {
 
 function tell(call: Call, report: SourceReport, print: (lines: readonly string[]) => void): void {
   print(report.lines);
-  call.reporter.doubt(...report.doubts);
+  call.reporter.refuseUnlessForced(...report.doubts);
 }
 
 /** The flags that describe a data directory. */
@@ -220,7 +220,7 @@ async function restoreFile(
   await longWork(call, { isOfEtcd: true, note }, (outside) =>
     restoreToFile(new NodeDisk(), output, job, {
       ...outside,
-      confirm: () => call.reporter.doubt(...doubts),
+      confirm: () => call.reporter.refuseUnlessForced(...doubts),
     }),
   );
   const advised = bumpAbove(revision, archive.catalog.highestRevision);

@@ -42,8 +42,8 @@ async function run(call: Call): Promise<number> {
   const unverified =
     `${path} has no sha256 at its end, so its values are not verified. It is truncated, ` +
     "or a copy of a member's database; a restore needs --skip-hash-check";
-  if (!found.hasChecksum && program.isExact !== true) reporter.lack(unverified);
-  else if (!found.hasChecksum && program.isStandIn === true) reporter.notice(unverified);
+  if (!found.hasChecksum && program.isExact !== true) reporter.reportIncomplete(unverified);
+  else if (!found.hasChecksum && program.isStandIn === true) reporter.note(unverified);
   const lacks = reporter.lacks.length > 0 ? `,"incomplete":${JSON.stringify(reporter.lacks)}` : "";
   const { hash, revision, totalKeys, totalSizeBytes, version } = found;
   await printReport(call, outputFormat(call), {

@@ -3,7 +3,7 @@
 import type { KeyValue } from "../../../api/gen/mvccpb.ts";
 import { bytesOf } from "../../../base/binary-string.ts";
 import { StoredObject } from "../../../kubernetes/stored-object.ts";
-import { planObjects, removesObject, type Surroundings } from "../../undo/plan-objects.ts";
+import { planObjects, type RelatedObjects, removesObject } from "../../undo/plan-objects.ts";
 import { adoptionsAmong } from "../../undo/read-adoptions.ts";
 import type { Change } from "../change.ts";
 import { Grouper } from "../grouper.ts";
@@ -11,7 +11,7 @@ import { planChange } from "../plan-change.ts";
 import { separateActions } from "../separate-actions.ts";
 
 const RULES = { dropsExpiredLeases: false, includesLocks: false };
-export const AROUND: Surroundings = {
+export const AROUND: RelatedObjects = {
   absent: new Set(),
   contents: new Map(),
   ownerless: new Set(),
@@ -69,9 +69,9 @@ export class Store {
     return parts.map((names) => names.map((name) => name.split("/").at(-1)).join());
   }
 
-  plan(change = this.changes.at(-1), around: Partial<Surroundings> = {}) {
+  plan(change = this.changes.at(-1), related: Partial<RelatedObjects> = {}) {
     const facts = {
-      touches: change?.touches ?? new Map(),
+      effects: change?.effects ?? new Map(),
       present: this.present,
       expiredLeases: new Set<bigint>(),
     };
@@ -83,6 +83,6 @@ export class Store {
     });
     const removed = new Set(steps.filter(removesObject).map(({ name }) => name));
     const adopted = adoptionsAmong(candidates, removed);
-    return planObjects(steps, { ...AROUND, adopted, ...around }, this.timeMs);
+    return planObjects(steps, { ...AROUND, adopted, ...related }, this.timeMs);
   }
 }

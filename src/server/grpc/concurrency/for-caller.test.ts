@@ -38,8 +38,8 @@ function codeOf(methods: Map<string, Method>, path: string, request: Uint8Array)
   const caller = { peerAddress: "", certificateName: undefined, deadlineMs: undefined };
   return new Promise<number>((onEnd) => {
     const listener = { bufferedBytes: 0, onMessage: () => true, onEnd, onReleased: () => {} };
-    const origin = { ...caller, metadata: Metadata.of([]) };
-    const call = LocalCalls.of(methods, systemClock).begin(path, origin, listener);
+    const callerInfo = { ...caller, metadata: Metadata.of([]) };
+    const call = LocalCalls.of(methods, systemClock).begin(path, callerInfo, listener);
     call.send(request);
     call.halfClose();
   });

@@ -45,14 +45,14 @@ export type Cleanup = Pick<CallerKeys, "ask">;
  * key through such a member, which does not write it (ADR 70).
  */
 function cleanupFor(needs: Coordination, peerAddress: string, username: string): Cleanup {
-  const origin = { metadata: Metadata.of([]), peerAddress, certificateName: username };
+  const callerInfo = { metadata: Metadata.of([]), peerAddress, certificateName: username };
   return {
     ask: (method, request) => {
       // The client of a member that stops must be able to turn to another immediately.
       const cannotWait = needs.isStopping() || needs.mayHaveEtcdMembers();
       // A member may return as etcd while the cleanup waits, which then withdraws it.
       const hasClientLeft = cannotWait ? undefined : needs.mayHaveEtcdMembers;
-      const keys = new CallerKeys(needs.calls, { ...origin, cannotWait, hasClientLeft });
+      const keys = new CallerKeys(needs.calls, { ...callerInfo, cannotWait, hasClientLeft });
       return keys.ask(method, request).catch((error: unknown) => {
         if (!needs.isStopping()) needs.cleanupFailed?.(peerAddress, error);
         throw error;

@@ -34,7 +34,7 @@ const STREAMS = [WatchService.watch, LeaseService.leaseKeepAlive, rangeStream];
 const REJECTED = REDIRECT_ERROR.message;
 const EXPLAINED = expect.stringContaining("this member redirects its clients");
 
-const originOf = (headers: Record<string, string>) => ({
+const callerInfoOf = (headers: Record<string, string>) => ({
   metadata: Metadata.of(Object.entries(headers)),
   peerAddress: "10.0.0.1:7",
   certificateName: undefined,
@@ -80,7 +80,7 @@ function member() {
     const onEnd = (_code: number, message: string): void => {
       result.error = message;
     };
-    const local = calls.begin(path, originOf(headers), {
+    const local = calls.begin(path, callerInfoOf(headers), {
       bufferedBytes: 0,
       onMessage: () => true,
       onEnd,
@@ -149,7 +149,7 @@ test("other clients, local calls, administration and RangeStream reach their han
 
 test("the read of a running lock keeps waiting", () => {
   const { calls, become, handled } = member();
-  void new CallerKeys(calls, originOf(GO)).ask(range, {});
+  void new CallerKeys(calls, callerInfoOf(GO)).ask(range, {});
   become("isolated");
   expect(handled.map(({ ended }) => ended)).toEqual([false]);
 });

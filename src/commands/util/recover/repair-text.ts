@@ -4,13 +4,13 @@
 
 import { shellWord } from "../../../base/shell-word.ts";
 import { clientUrls, serverCommand } from "../../../cli/ctl/start-command.ts";
-import type { Recovery } from "../../../offline/recover/choose-recovery.ts";
-import type { Remains } from "../../../offline/recover/inspect-data-dir.ts";
-import type { RecoverRequest } from "../../../offline/recover/recover.ts";
+import type { Repair } from "../../../offline/repair/choose-repair.ts";
+import type { Remains } from "../../../offline/repair/inspect-data-dir.ts";
+import type { RecoverRequest } from "../../../offline/repair/recover.ts";
 import { isLossless, lossLines } from "../../../offline/salvage/losses.ts";
 import type { Salvaged } from "../../../offline/salvage/salvage-store.ts";
 
-type Member = Recovery["members"][number];
+type Member = Repair["members"][number];
 
 export function memberName({ name, id }: Member): string {
   return name || id.toString(16);
@@ -28,7 +28,7 @@ export function remainsText(all: readonly Remains[], members: readonly Member[])
 }
 
 /** Names the store and the WALs, if they are of several directories. */
-function partsText({ plan: { store, steps }, used }: Recovery): string[] {
+function partsText({ plan: { store, steps }, used }: Repair): string[] {
   if (used.length === 1) return [];
   const entries = steps
     .filter(({ from, to }) => to > from)
@@ -55,7 +55,7 @@ function salvageText(
 }
 
 /** The writes that the directories have, and that this recovery would drop. */
-export function droppedWrites({ plan, commit, salvageEnd }: Recovery): string[] {
+export function droppedWrites({ plan, commit, salvageEnd }: Repair): string[] {
   const { index } = plan.end;
   if (salvageEnd !== undefined)
     return [
@@ -68,10 +68,7 @@ export function droppedWrites({ plan, commit, salvageEnd }: Recovery): string[] 
 }
 
 /** Why the recovered keys are not, or may not be, those of the plan's last entry. */
-export function inexactKeys(
-  { plan: { store } }: Recovery,
-  salvaged: Salvaged | undefined,
-): string[] {
+export function inexactKeys({ plan: { store } }: Repair, salvaged: Salvaged | undefined): string[] {
   if (store?.hasPosition === false)
     return ["the store has lost its position, so no WAL was applied"];
   if (store?.mismatch) return [`the store's rows may be wrong: ${store.mismatch}`];
@@ -81,17 +78,17 @@ export function inexactKeys(
   return salvaged.hasChecksums ? [] : ["the salvaged values could not be verified"];
 }
 
-export function lossText(recovery: Recovery, salvaged: Salvaged | undefined): string {
-  const { plan, commit, isComplete, dropped, canResume } = recovery;
+export function lossText(repair: Repair, salvaged: Salvaged | undefined): string {
+  const { plan, commit, isComplete, dropped, canResume } = repair;
   const { store, end } = plan;
   const { index } = end;
   const lines = [
-    ...partsText(recovery),
+    ...partsText(repair),
     ...(store && salvaged ? salvageText(store.path, salvaged) : []),
   ];
   if (store?.mismatch)
     lines.push(`The store's rows were used, and may be wrong: ${store.mismatch}.`);
-  const isExact = inexactKeys(recovery, salvaged).length === 0;
+  const isExact = inexactKeys(repair, salvaged).length === 0;
   if (store?.hasPosition === false) {
     lines.push(
       "Acknowledged writes may be missing: the store has lost its position, so no WAL was applied.",
@@ -125,7 +122,7 @@ export function lossText(recovery: Recovery, salvaged: Salvaged | undefined): st
 }
 
 export function nextSteps(
-  { members }: Recovery,
+  { members }: Repair,
   old: Member | undefined,
   { name, dataDir, peerUrls }: RecoverRequest,
 ): string {

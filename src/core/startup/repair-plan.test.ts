@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { hasAllCommitted, planRecovery } from "./recovery-plan.ts";
+import { hasAllCommitted, planRepair } from "./repair-plan.ts";
 
 const END = { index: 10, term: 2 };
 const at = (id: bigint, index = 10, term = 2) => ({ id, end: { index, term } });
@@ -44,7 +44,7 @@ test.each([
   ["has a gap that another fills", [run(15, 20, 2), run(5, 16, 2)], ["10-15", "15-20"]],
   ["disagrees with the one that fills its gap", [run(15, 20, 3), run(5, 16, 2)], ["10-16"]],
 ])("the entries for the newest store, from a WAL that %s", (_name, runs, steps) => {
-  const plan = planRecovery([{ index: 7, term: 2 }, END], runs);
+  const plan = planRepair([{ index: 7, term: 2 }, END], runs);
   expect(plan?.store).toBe(END);
   expect(plan?.steps.map(({ from, to }) => `${from}-${to}`)).toEqual(steps);
 });

@@ -18,7 +18,7 @@ import {
   contentPrefixes,
   namespaceKey,
   ownedPrefixes,
-  type Surroundings,
+  type RelatedObjects,
   volumeKey,
 } from "./plan-objects.ts";
 import { readAdoptions } from "./read-adoptions.ts";
@@ -65,10 +65,10 @@ function neededBy(steps: readonly Step[]) {
 }
 
 /** Reads only what the steps need. What the user may not read stays unknown. */
-export async function readSurroundings(
+export async function readRelatedObjects(
   cluster: Cluster,
   steps: readonly Step[],
-): Promise<Surroundings & { readonly doubts: readonly string[] }> {
+): Promise<RelatedObjects & { readonly doubts: readonly string[] }> {
   const { probed, listed, serviceLists, owned, defined, claimed, hidden } = neededBy(steps);
   const adopted = await unlessDenied(readAdoptions(cluster, steps));
   const found = {

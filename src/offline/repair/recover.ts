@@ -11,7 +11,7 @@ import {
   restoredMembers,
   restoreSnapshot,
 } from "../restore.ts";
-import type { Recovery } from "./choose-recovery.ts";
+import type { Repair } from "./choose-repair.ts";
 
 export interface RecoverRequest {
   /** The directory to create. */
@@ -27,7 +27,7 @@ export interface RecoverRequest {
  */
 export async function recover(
   disk: Disk,
-  { plan, source }: Recovery,
+  { plan, source }: Repair,
   request: RecoverRequest,
   hooks: BuildHooks,
   build?: typeof buildInWorker,

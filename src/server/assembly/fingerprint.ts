@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { crc32c } from "../../base/crc32c.ts";
-import { readClusterOrigin, writeClusterOrigin } from "../bootstrap/index.ts";
+import { readFingerprintFile, writeFingerprintFile } from "../bootstrap/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Engines } from "./engines.ts";
 
@@ -14,7 +14,7 @@ const INITIAL_TERM = 1;
  * It tells members apart that were restored from different snapshots under the same cluster ID.
  * Undefined for a member that joined later, or began under an earlier release or etcd.
  */
-export function memberOrigin({
+export function memberFingerprint({
   config,
   disk,
   paths,
@@ -22,14 +22,15 @@ export function memberOrigin({
   engines,
 }: MemberBase): string | undefined {
   const { identity, storage } = state;
-  const recorded = readClusterOrigin(disk, paths);
+  const recorded = readFingerprintFile(disk, paths);
   if (recorded !== undefined && isDeepStrictEqual(recorded.identity, identity))
-    return recorded.origin;
+    return recorded.initialFingerprint;
   const isInitial = storage.term(storage.lastIndex()) === INITIAL_TERM;
-  const origin = isInitial ? fingerprint(engines) : undefined;
-  // Without an origin, only a rejoin needs the file.
-  if (isInitial || config.rejoin) writeClusterOrigin(disk, paths, { identity, origin });
-  return origin;
+  const initialFingerprint = isInitial ? fingerprint(engines) : undefined;
+  // Without a fingerprint, only a rejoin needs the file.
+  if (isInitial || config.rejoin)
+    writeFingerprintFile(disk, paths, { identity, initialFingerprint });
+  return initialFingerprint;
 }
 
 /** Equal for copies of one state, whatever their format and their progress in compacting. */

@@ -24,7 +24,7 @@ export interface EntryRun {
 }
 
 /** A store, or an empty one, and the entries to apply to it. `end` is the last of them. */
-export interface RecoveryPlan<Store extends EntryId, Run extends EntryRun> {
+export interface RepairPlan<Store extends EntryId, Run extends EntryRun> {
   readonly store: Store | undefined;
   readonly steps: readonly { readonly run: Run; readonly from: number; readonly to: number }[];
   readonly end: EntryId;
@@ -43,10 +43,10 @@ export function compareEnds(a: EntryId, b: EntryId): number {
  * The most up-to-date state that intact stores and runs can form; undefined if there is none. Of
  * equal ones, the first in the arguments is used.
  */
-export function planRecovery<Store extends EntryId, Run extends EntryRun>(
+export function planRepair<Store extends EntryId, Run extends EntryRun>(
   stores: readonly Store[],
   runs: readonly Run[],
-): RecoveryPlan<Store, Run> | undefined {
+): RepairPlan<Store, Run> | undefined {
   const [store] = stores.toSorted((a, b) => b.index - a.index);
   const alone = store && { store, steps: [], end: { index: store.index, term: store.term } };
   const plans = runs.flatMap((run) => planUpTo(store, runs, run, run.last) ?? []);
@@ -59,7 +59,7 @@ function planUpTo<Store extends EntryId, Run extends EntryRun>(
   runs: readonly Run[],
   run: Run,
   to: number,
-): RecoveryPlan<Store, Run> | undefined {
+): RepairPlan<Store, Run> | undefined {
   const applied = store?.index ?? 0;
   const end = { index: to, term: termAt(run.terms, to) ?? 0 };
   if (run.base <= applied) {

@@ -1,45 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The origin of a timeline is a JSON file. A member has its own as `member/timeline-origin`, and
+// The branch point of a timeline is a JSON file. A member has its own as `member/timeline-origin`, and
 // copies it to `.records/timeline-ID.json` next to its backups.
 
 import { join } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
 import { readSmallFile, writeSmallFile } from "../base/small-file.ts";
-import { CAUSES, isTimelineId, type Origin, type TimelineId } from "../core/archive/index.ts";
+import { type BranchPoint, CAUSES, isTimelineId, type TimelineId } from "../core/archive/index.ts";
 import type { DataPaths } from "./data-paths.ts";
 
 const FORMAT = 1;
 
-export interface RecordedOrigin extends Origin {
+export interface RecordedBranchPoint extends BranchPoint {
   /** Undefined until the new cluster has started, and knows its ID. */
   readonly timeline: TimelineId | undefined;
 }
 
-export function originPath({ member }: DataPaths): string {
+export function branchPointPath({ member }: DataPaths): string {
   return join(member, "timeline-origin");
 }
 
-export function originRecordName(timeline: TimelineId): string {
+export function branchPointRecordName(timeline: TimelineId): string {
   return `timeline-${timeline}.json`;
 }
 
-export function isOriginRecord(name: string): boolean {
+export function isBranchPointRecord(name: string): boolean {
   return isTimelineId(/^timeline-(.+)\.json$/.exec(name)?.[1]);
 }
 
 /** `suffix` keeps the temporary files of members apart in a shared directory. */
-export function writeOrigin(disk: Disk, path: string, origin: RecordedOrigin, suffix?: string) {
-  writeSmallFile(disk, path, `${JSON.stringify({ format: FORMAT, ...origin })}\n`, suffix);
+export function writeBranchPoint(
+  disk: Disk,
+  path: string,
+  branchPoint: RecordedBranchPoint,
+  suffix?: string,
+) {
+  writeSmallFile(disk, path, `${JSON.stringify({ format: FORMAT, ...branchPoint })}\n`, suffix);
 }
 
 /** Undefined if the file is missing or invalid. */
-export function readOrigin(disk: Disk, path: string): RecordedOrigin | undefined {
-  return disk.stat(path) && decodeOrigin(readSmallFile(disk, path));
+export function readBranchPoint(disk: Disk, path: string): RecordedBranchPoint | undefined {
+  return disk.stat(path) && decodeBranchPoint(readSmallFile(disk, path));
 }
 
 /** Undefined if the text is invalid. */
-export function decodeOrigin(text: string): RecordedOrigin | undefined {
+export function decodeBranchPoint(text: string): RecordedBranchPoint | undefined {
   try {
     const { format, cause, timeline, parent, index, revision, unixMs } = JSON.parse(text);
     const isValid =

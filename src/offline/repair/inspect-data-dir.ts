@@ -16,11 +16,11 @@ import { compareEnds, type EntryId, endOf } from "../../core/startup/index.ts";
 import { type LogRun, readRuns } from "../../core/wal/index.ts";
 import { checkDerivedTables } from "../../member/conversion/index.ts";
 import {
+  branchPointPath,
   dataPaths,
   isMarkedOutvoted,
   OUTVOTED_TEXT,
-  originPath,
-  readOrigin,
+  readBranchPoint,
 } from "../../member/index.ts";
 import { bigEndian } from "../check/check-position.ts";
 import {
@@ -64,9 +64,9 @@ export interface Remains {
   /** From the WAL; undefined without one. */
   readonly identity: { readonly member: bigint; readonly cluster: bigint } | undefined;
   /** The fingerprint of the state with which its cluster began, if the member has seen that. */
-  readonly origin: string | undefined;
+  readonly initialFingerprint: string | undefined;
   /** The ID of its timeline, or how its log began; see `member/history` in ADR 48. */
-  readonly history: string | undefined;
+  readonly timelineId: string | undefined;
   /** Whether its timeline began with a fork, of which only members with backups learn. */
   readonly isForked: boolean;
   /** What is corrupt or missing. */
@@ -101,9 +101,10 @@ export async function inspectDataDir({ disk, dataDir, walDir }: WalLocation): Pr
     last: [...stores, ...runs.map(endOf)].sort(compareEnds).at(-1),
     end: hasEnd && !hasForgotten && last !== undefined ? endOf(last) : undefined,
     identity: survey?.log.metadata,
-    origin: matchIn(disk, join(paths.member, "origin"), /^\S+ \S+ ([0-9a-f.]+)$/),
-    history: matchIn(disk, join(paths.member, "history"), /^([\w.]+)$/),
-    isForked: unlessUnreadable(() => readOrigin(disk, originPath(paths)))?.cause === "forked",
+    initialFingerprint: matchIn(disk, join(paths.member, "origin"), /^\S+ \S+ ([0-9a-f.]+)$/),
+    timelineId: matchIn(disk, join(paths.member, "history"), /^([\w.]+)$/),
+    isForked:
+      unlessUnreadable(() => readBranchPoint(disk, branchPointPath(paths)))?.cause === "forked",
     problems: findings.list
       .filter(({ severity }) => severity === "error")
       .map(({ file, problem }) => `${file}: ${problem}`),

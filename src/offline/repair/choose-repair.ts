@@ -12,8 +12,8 @@ import {
   compareEnds,
   endOf,
   hasAllCommitted,
-  planRecovery,
-  type RecoveryPlan,
+  planRepair,
+  type RepairPlan,
 } from "../../core/startup/index.ts";
 import { type LogRun, runEntries } from "../../core/wal/index.ts";
 import { isOwnStore } from "../check/check-store.ts";
@@ -21,12 +21,12 @@ import type { OtherSources } from "../salvage/salvage-store.ts";
 import { refuseContradiction } from "./contradiction.ts";
 import type { FoundStore, Remains } from "./inspect-data-dir.ts";
 
-export interface Plan extends RecoveryPlan<FoundStore, LogRun> {
+export interface Plan extends RepairPlan<FoundStore, LogRun> {
   readonly others: OtherSources;
 }
 
 /** What a new cluster is made of, and what follows from that. */
-export interface Recovery {
+export interface Repair {
   readonly plan: Plan;
   /** The directory with the last entry; the new member continues its member. */
   readonly source: Remains;
@@ -46,7 +46,7 @@ export interface Recovery {
 }
 
 /** Throws an `OperatingError` if nothing can be recovered, or the directories are of several clusters or timelines. */
-export function chooseRecovery(disk: Disk, all: readonly Remains[], maySalvage: boolean): Recovery {
+export function chooseRepair(disk: Disk, all: readonly Remains[], maySalvage: boolean): Repair {
   refuseStrangers(all);
   refuseContradiction(disk, all);
   const runs = all.flatMap((remains) => remains.runs);
@@ -103,10 +103,10 @@ function bestPlan(all: readonly Remains[], maySalvage: boolean): Plan | undefine
     placed.filter(({ needsSalvage }) => !needsSalvage),
     maySalvage ? placed : [],
   ];
-  const plans = choices.flatMap((choice) => planRecovery(choice, runs) ?? []);
+  const plans = choices.flatMap((choice) => planRepair(choice, runs) ?? []);
   const [best] = plans.toSorted((a, b) => compareEnds(b.end, a.end));
   // No entry can be applied to a store whose position is unknown.
-  const plan = best ?? planRecovery<FoundStore, LogRun>(maySalvage ? stores : [], []);
+  const plan = best ?? planRepair<FoundStore, LogRun>(maySalvage ? stores : [], []);
   const others = stores
     .map(({ path }) => path)
     .filter((path) => path !== plan?.store?.path && isOwnStore(path));
@@ -129,19 +129,22 @@ function usedBy({ store, steps }: Plan, all: readonly Remains[]): Remains[] {
 /** What the directories of one Raft log agree on, if they know it. A restore can repeat a cluster ID. */
 const TRAITS: readonly (readonly [of: string, read: (remains: Remains) => string | undefined])[] = [
   ["clusters", ({ identity }) => identity && formatId(identity.cluster)],
-  ["timelines", ({ history }) => knownTimeline(history)],
-  ["timelines", ({ history, isForked }) => (isForked ? undefined : beginningOf(history))],
-  ["timelines", ({ origin }) => origin && `began with state ${origin}`],
+  ["timelines", ({ timelineId }) => knownTimeline(timelineId)],
+  ["timelines", ({ timelineId, isForked }) => (isForked ? undefined : beginningOf(timelineId))],
+  [
+    "timelines",
+    ({ initialFingerprint }) => initialFingerprint && `began with state ${initialFingerprint}`,
+  ],
 ];
 
 /** A member that has joined takes the bare cluster ID if no peer tells it the timeline. */
-function knownTimeline(history: string | undefined): string | undefined {
-  return isTimelineId(history) && generationOf(history) > 0 ? history : undefined;
+function knownTimeline(timelineId: string | undefined): string | undefined {
+  return isTimelineId(timelineId) && generationOf(timelineId) > 0 ? timelineId : undefined;
 }
 
-function beginningOf(history: string | undefined): string | undefined {
-  if (history === "bootstrapped" || history === "restored") return history;
-  const timeline = knownTimeline(history);
+function beginningOf(timelineId: string | undefined): string | undefined {
+  if (timelineId === "bootstrapped" || timelineId === "restored") return timelineId;
+  const timeline = knownTimeline(timelineId);
   return timeline && (generationOf(timeline) === EMPTY_GENERATION ? "bootstrapped" : "restored");
 }
 
