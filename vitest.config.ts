@@ -31,7 +31,7 @@ const project = (name: string, test: object) => ({
 /** The project `slow`: the integration tests that `npm test` has no time for. */
 const SLOW = [
   testsIn(
-    "integration/{audit,conformance,deploy,docs,e2e,flags,golden,hostile,package,releases,top}",
+    "integration/{audit,backups,ci,commands,conformance,deploy,docs,flags,hostile,members,package,releases,server,store,top,undo}",
   ),
   "bench/tests/*.test.ts",
 ];

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { RandomRequests } from "../../test/interop/random-requests.ts";
+import { RandomRequests } from "../../test/interop/clients/random-requests.ts";
 import { OtherEncodings } from "../../test/support/harness/other-encodings.ts";
 import { SeededRandom } from "../../test/support/harness/seeded-random.ts";
 import { WireError } from "../base/wire-reader.ts";

@@ -5,7 +5,7 @@ import * as http2 from "node:http2";
 import { type AddressInfo, createServer } from "node:net";
 import { InterceptingCall, type Interceptor } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { FakeServer } from "../../test/integration/golden/fake-server.ts";
+import { FakeServer } from "../../test/integration/commands/fake-server.ts";
 import { transports } from "../../test/support/harness/transports.ts";
 import { KVService, WatchService } from "../api/gen/etcdserverpb.ts";
 import { GrpcCode, rpcErrors } from "../api/rpc-errors.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import * as http2 from "node:http2";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { FakeServer } from "../../test/integration/golden/fake-server.ts";
+import { FakeServer } from "../../test/integration/commands/fake-server.ts";
 import { transports } from "../../test/support/harness/transports.ts";
 import { KVService, RangeResponse } from "../api/gen/etcdserverpb.ts";
 import {

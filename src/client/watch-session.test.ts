@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { FakeServer } from "../../test/integration/golden/fake-server.ts";
+import { FakeServer } from "../../test/integration/commands/fake-server.ts";
 import { transports } from "../../test/support/harness/transports.ts";
 import { AuthService, type WatchResponse, WatchService } from "../api/gen/etcdserverpb.ts";
 import { GrpcCode, rpcErrors } from "../api/rpc-errors.ts";

@@ -3,7 +3,7 @@
 import { chmodSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { MemoryTerminal, runCtl } from "../../../test/integration/golden/run-ctl.ts";
+import { MemoryTerminal, runCtl } from "../../../test/integration/commands/run-ctl.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { platformSettings } from "../../commands/ctl/context/platform-settings.ts";
 import { openTimedSession } from "../connect.ts";

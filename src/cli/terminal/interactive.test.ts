@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { PersonsTerminal } from "../../../test/integration/golden/persons-terminal.ts";
-import { MemoryTerminal } from "../../../test/integration/golden/run-ctl.ts";
+import { PersonsTerminal } from "../../../test/integration/commands/persons-terminal.ts";
+import { MemoryTerminal } from "../../../test/integration/commands/run-ctl.ts";
 import { ctlProgram } from "../../commands/ctl/index.ts";
 import { CommandReporter } from "../failures/command-reporter.ts";
 import { FlagValues } from "../flags/flag.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { MemoryTerminal } from "../../../test/integration/golden/run-ctl.ts";
+import { MemoryTerminal } from "../../../test/integration/commands/run-ctl.ts";
 import { ByteProgress, progressLine } from "./byte-progress.ts";
 
 class Screen extends MemoryTerminal {

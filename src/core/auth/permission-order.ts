@@ -6,7 +6,7 @@
 //
 // Go's sort is pattern-defeating quicksort (Orson Peters, 2021). For a sorted list with one item appended,
 // it inserts that item behind its equals, unless the list has 13 to 49 items. So this file has only the
-// steps that such a short list can reach. Go does not promise the order: `test/interop/role-order.test.ts`
+// steps that such a short list can reach. Go does not promise the order: `test/interop/security/role-order.test.ts`
 // compares it with each supported etcd.
 
 /** A range of at most so many items is sorted by insertion. */

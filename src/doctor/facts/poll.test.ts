@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, onTestFinished, test } from "vitest";
-import { type Failure, FakeServer } from "../../../test/integration/golden/fake-server.ts";
+import { type Failure, FakeServer } from "../../../test/integration/commands/fake-server.ts";
 import { ClusterService, MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
 import { ClusterState } from "./cluster-state.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, onTestFinished, test } from "vitest";
-import { FakeServer } from "../../../test/integration/golden/fake-server.ts";
+import { FakeServer } from "../../../test/integration/commands/fake-server.ts";
 import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import { Client } from "../../client/index.ts";

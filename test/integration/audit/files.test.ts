@@ -8,8 +8,8 @@ import { KVService as Kv, LeaseService as Lease } from "../../../src/api/gen/etc
 import { GrpcCode } from "../../../src/api/rpc-errors.ts";
 import { utilProgram } from "../../../src/commands/util/index.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
+import { runOwn } from "../commands/run-ctl.ts";
 import { startMember } from "../flags/started-member.ts";
-import { runOwn } from "../golden/run-ctl.ts";
 import { linesOf, startAudited } from "./audited-member.ts";
 
 const patiently = { timeout: 60_000 };

@@ -15,7 +15,7 @@ import { LockService } from "../../../src/api/gen/v3lockpb.ts";
 import { utilProgram } from "../../../src/commands/util/index.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
-import { runOwn } from "../golden/run-ctl.ts";
+import { runOwn } from "../commands/run-ctl.ts";
 import { startAudited } from "./audited-member.ts";
 
 const SECRET = "hunter2";

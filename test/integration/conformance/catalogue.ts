@@ -54,7 +54,7 @@ export const sections: readonly Section[] = [
 ];
 
 const offline =
-  "held for both programs, in test/integration/golden and src/offline/restore.test.ts";
+  "held for both programs, in test/integration/commands and src/offline/restore.test.ts";
 const heldInFlight = "held with a proposal in flight, in src/server/grpc/kv/kv.test.ts";
 
 /** Behaviours of complete sections that have no case: their titles, and why. */
@@ -82,7 +82,10 @@ export const waiting: Readonly<Record<number, readonly [title: string, reason: s
     "a leader that steps down tells no time to live",
     "comes only when the lead is lost between looking up and answering",
   ],
-  304: ["a token is good at every member", "held in clusters, in test/interop/auth-tokens.test.ts"],
+  304: [
+    "a token is good at every member",
+    "held in clusters, in test/interop/security/auth-tokens.test.ts",
+  ],
   309: [
     "a token that nobody uses ends",
     "held on a clock of its own, in src/core/auth/simple-tokens.test.ts",

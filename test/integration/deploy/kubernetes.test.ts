@@ -12,7 +12,7 @@ import { freePort } from "../../support/harness/free-port.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { ownProgram, ServiceProcess } from "../../support/harness/service-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
-import { put, storedKeys } from "../e2e/members.ts";
+import { put, storedKeys } from "../members/members.ts";
 
 const path = join(import.meta.dirname, "../../../deploy/kubernetes.yaml");
 

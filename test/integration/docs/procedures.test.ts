@@ -89,7 +89,7 @@ test.runIf(runsAll)("a backup is restored", options, async () => {
   await book.run();
 });
 
-/** etcd 3.5 has procedures of its own, which `test/interop/migration-3.5.test.ts` follows. */
+/** etcd 3.5 has procedures of its own, which `test/interop/migration/migration-3.5.test.ts` follows. */
 const migrations = [
   { release: "3.7", members: [1, 2, 3], storage: "3.7" },
   { release: "3.6", members: [1, 2, 3], storage: "3.6" },

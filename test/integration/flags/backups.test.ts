@@ -13,7 +13,7 @@ import {
   type ServerCommand,
 } from "../../support/harness/server-command.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
-import { runOwn } from "../golden/run-ctl.ts";
+import { runOwn } from "../commands/run-ctl.ts";
 import { startMember } from "./started-member.ts";
 
 const etcdx = etcdxCommand();

@@ -11,7 +11,7 @@ import { Client, Etcd } from "../../../src/library/client.ts";
 import { startEtcd } from "../../../src/library/embed.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { transports } from "../../support/harness/transports.ts";
-import { FakeServer } from "../golden/fake-server.ts";
+import { FakeServer } from "../commands/fake-server.ts";
 import { mutualTls } from "./mutual-tls.ts";
 import { runNode, userProject } from "./user-program.ts";
 

@@ -11,7 +11,7 @@ import { utilProgram } from "../../../src/commands/util/index.ts";
 import { readBundle } from "../../../src/doctor/bundle.ts";
 import { diagnose } from "../../../src/doctor/diagnosis/index.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
-import { runOwn } from "../golden/run-ctl.ts";
+import { runOwn } from "../commands/run-ctl.ts";
 import { releasesIn, unpacked } from "./fixtures.ts";
 
 const releases = releasesIn("backups");

@@ -6,8 +6,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { utilProgram } from "../../../src/commands/util/index.ts";
-import { clientOf, startIn } from "../e2e/members.ts";
-import { runOwn } from "../golden/run-ctl.ts";
+import { runOwn } from "../commands/run-ctl.ts";
+import { clientOf, startIn } from "../members/members.ts";
 import { releasesIn, unpacked } from "./fixtures.ts";
 import { contentsOf } from "./store-contents.ts";
 

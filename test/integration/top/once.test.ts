@@ -5,7 +5,7 @@ import { ctlProgram } from "../../../src/commands/ctl/index.ts";
 import { freePort } from "../../support/harness/free-port.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
-import { runCtl, runOwn } from "../golden/run-ctl.ts";
+import { runCtl, runOwn } from "../commands/run-ctl.ts";
 
 test("without a terminal the state is told once, and the exit code says whether it is well", async () => {
   const command = etcdxCommand();

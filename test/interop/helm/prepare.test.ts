@@ -7,7 +7,7 @@ import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { prepareVolume } from "../../../src/statefulset/prepare.ts";
-import { runCtl } from "../../integration/golden/run-ctl.ts";
+import { runCtl } from "../../integration/commands/run-ctl.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
 import { ownProgram } from "../../support/harness/service-process.ts";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, vi } from "vitest";
 import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
-import { storeFile } from "../../integration/e2e/members.ts";
+import { storeFile } from "../../integration/members/members.ts";
 import { TestAuthority } from "../../support/harness/certificates.ts";
 import { type ClusterOptions, JOINING, type TestCluster } from "../../support/harness/cluster.ts";
 import { S3Server } from "../../support/harness/s3-server.ts";

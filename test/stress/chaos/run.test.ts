@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, onTestFinished, test, vi } from "vitest";
-import { ownServer } from "../../integration/e2e/members.ts";
+import { ownServer } from "../../integration/members/members.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { mayMount } from "../../support/harness/small-disk.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { FakeServer } from "../../../../test/integration/golden/fake-server.ts";
+import { FakeServer } from "../../../../test/integration/commands/fake-server.ts";
 import { KVService } from "../../../api/gen/etcdserverpb.ts";
 import { Client } from "../../../client/index.ts";
 import { CountedPace, PutLoad, SteadyPace } from "./put-load.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { FakeServer } from "../../../../test/integration/golden/fake-server.ts";
+import { FakeServer } from "../../../../test/integration/commands/fake-server.ts";
 import {
   KVService,
   PutRequest,
