@@ -17,3 +17,14 @@ export function ageKeyKind(text: string): "public" | "private" | undefined {
   if (!decoded || !key) return undefined;
   return (bech32.fromWordsUnsafe(decoded.words) || []).length === key.bytes ? key.kind : undefined;
 }
+
+/** Why age would encrypt no file to these valid public keys together; undefined if it would. */
+export function recipientsProblem(keys: readonly string[]): string | undefined {
+  // The alphabet of Bech32 lacks "1", so no X25519 key has this prefix.
+  const postQuantum = keys.filter((key) => key.startsWith("age1pq1")).length;
+  if (postQuantum === 0 || postQuantum === keys.length) return undefined;
+  return (
+    "--backup-recipients mixes post-quantum keys (age1pq1...) with X25519 keys, which would " +
+    "cancel their protection; list keys of one kind"
+  );
+}

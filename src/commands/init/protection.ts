@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { BUCKET_URL_ADVICE, parseBucketUrl } from "../../base/bucket-url.ts";
-import { ageKeyKind } from "../../platform/age-keys.ts";
+import { ageKeyKind, recipientsProblem } from "../../platform/age-keys.ts";
 
 /** The variables of the service, in each member's directory. */
 export const ENVIRONMENT_FILE = "environment";
@@ -28,6 +28,8 @@ export function checkProtection({
     throw new Error(
       "--backup-recipients needs public keys of age; print one with age-keygen -y KEY_FILE",
     );
+  const problem = recipientsProblem(keys.map((key) => key.trim()));
+  if (problem !== undefined) throw new Error(problem);
   if (auditedPrefixes === "") throw new Error("--audit-log-read-prefixes is empty");
   return { backupTo, backupRecipients, auditedPrefixes };
 }

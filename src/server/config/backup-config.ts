@@ -2,7 +2,7 @@
 
 import { resolve } from "node:path";
 import { BUCKET_URL_ADVICE, parseBucketUrl } from "../../base/bucket-url.ts";
-import { ageKeyKind } from "../../platform/age-keys.ts";
+import { ageKeyKind, recipientsProblem } from "../../platform/age-keys.ts";
 import type { BackupConfig } from "../../recovery/files/index.ts";
 import type { Settings } from "./settings.ts";
 
@@ -41,7 +41,7 @@ export function backupProblem(settings: Settings): string | undefined {
   const isEmpty = settings.isSet("backup-recipients") && backups.recipients.length === 0;
   // The value is not repeated: it may be a private key.
   const wrong = isEmpty ? 0 : backups.recipients.findIndex((text) => ageKeyKind(text) !== "public");
-  if (wrong < 0) return undefined;
+  if (wrong < 0) return recipientsProblem(backups.recipients);
   return (
     `--backup-recipients: value ${wrong + 1} is not a public key of age (age1...); ` +
     "print one with age-keygen -y KEY_FILE"

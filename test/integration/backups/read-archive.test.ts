@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { expect, test } from "vitest";
 import { runProgram } from "../../../src/cli/program.ts";
 import { ctlProgram } from "../../../src/commands/ctl/index.ts";
@@ -154,7 +154,7 @@ test("a period that begins before the cluster's first write is complete", async 
 });
 
 test("an archive that is missing or encrypted gives its cause, and an undo changes nothing", async () => {
-  const [identity, file] = [await generateIdentity(), join(tempDir(), "identity")];
+  const [identity, file] = [await generateX25519Identity(), join(tempDir(), "identity")];
   writeFileSync(file, identity);
   const member = await archivedMember(`--backup-recipients=${await identityToRecipient(identity)}`);
   const good = await member.etcd.put("/p/a", "1");
