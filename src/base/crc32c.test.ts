@@ -25,9 +25,8 @@ describe("crc32c", () => {
     expect(crc32c(new Uint8Array(32).fill(0xff))).toBe(0x62a8ab43);
   });
 
-  // Inputs are folded from 3,345 bytes on, and the scratch memory has 111,336.
   test.for([
-    [0, 7000],
+    [0, 2000],
     [111_300, 111_400],
     [114_660, 114_700],
     [300_001, 300_002],
@@ -49,7 +48,8 @@ describe("crc32c", () => {
   );
 
   test.for([false, true])("sums parts like one input; with other sums between: %s", (isMixed) => {
-    const lengths = [0, 17, 24, 5000, 60_000, 60_000, 3, 111_336, 1, 250_000, 4001];
+    // The twenty parts of 4,096 bytes overflow the memory in which short parts are joined.
+    const lengths = [0, 17, 24, 25, 4097, ...Array<number>(20).fill(4096), 3, 250_000, 4001];
     const bytes = pattern(lengths.reduce((a, b) => a + b));
     const crc = crc32cOfParts(0xdeadbeef, (add) => {
       let at = 0;

@@ -5,13 +5,13 @@
 /** Of 64 KiB each. */
 const MEMORY_PAGES = 2;
 
-export const I32 = 0x7f;
+const I32 = 0x7f;
 export const ADD = 0x6a;
 export const END = 0x0b;
 const GE_U = 0x4f;
 
 /** An unsigned LEB128 number. */
-export function unsigned(value: number): number[] {
+function unsigned(value: number): number[] {
   return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...unsigned(value >>> 7)];
 }
 

@@ -2,7 +2,7 @@
 //
 // Exclusion of a second process from a data directory.
 //
-// Node has neither flock nor fcntl, but LMDB has them: who opens an environment is entered in its table
+// Members of 0.11.0 look only for this kind of lock (ADR 11). Who opens an LMDB environment is entered in its table
 // of readers, and the kernel holds a record lock for the entry as long as the process lives. So the
 // folder `lock` is an empty LMDB environment, and its reader holds the directory. Entries are
 // made in a write transaction, of which there is one at a time, on the whole machine; those of dead

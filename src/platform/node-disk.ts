@@ -9,7 +9,7 @@
 //   extended with ftruncate             116 µs        140 µs
 //   filled with zeros beforehand         77 µs        100 µs
 //
-// Hence `datasyncNow` beside `datasync`, and `fillZeros`. Node has no fallocate.
+// Hence `datasyncNow` beside `datasync`, and `fillZeros`. After `fallocate`, a sync still writes metadata.
 
 import fs from "node:fs";
 import {

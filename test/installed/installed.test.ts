@@ -45,7 +45,7 @@ const asUser = isRoot
   : [];
 const machine = process.arch === "x64" ? "amd64" : process.arch;
 /** The oldest supported release, and the newest. */
-const versions = ["26.9.0", "26"];
+const versions = ["26.15", "26"];
 
 /** With TLS, since Node's versions differ most there. */
 const program = `
@@ -223,7 +223,7 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
     const tool = (name: string): string => join(folder, "tools/node_modules/.bin", name);
 
     test.each([
-      ["26.9.0", "default.test.js", []],
+      ["26.15", "default.test.js", []],
       ["26", "default.test.js", []],
       ["26", "modules.test.mjs", ["--experimental-vm-modules"]],
     ])("runs in Jest on Node %s: %s", (version, file, flags) => {
@@ -250,7 +250,7 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
       for (const load of ["import", "require"]) {
         const run = spawnSync(nodeOf("24"), ["-e", `${load}("etcdx/${name}")`], { cwd: folder });
         expect(String(run.stderr)).toContain(
-          "etcdx needs Node 26.9 or newer, and this is Node 24.",
+          "etcdx needs Node 26.15 or newer, and this is Node 24.",
         );
       }
     });

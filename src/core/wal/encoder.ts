@@ -108,7 +108,7 @@ export class RecordEncoder {
       at = writeVarint(buffer, at, data.length);
       buffer.set(data, at);
     }
-    this.#crc = crc32c(data, crc32c(buffer, this.#crc, start, at)) | 0;
+    this.#crc = crc32c(buffer, this.#crc, start, start + size) | 0;
     this.#finish(RecordType.entry, start, size);
   }
 

@@ -152,7 +152,7 @@ describe("the name decides which program runs", () => {
 });
 
 describe("a Node that is too old", () => {
-  const pretend = 'Object.defineProperty(process.versions, "node", { value: "26.8.2" });';
+  const pretend = 'Object.defineProperty(process.versions, "node", { value: "26.14.0" });';
 
   test("ends in one line of error if there is no newer one", async () => {
     const folder = tempDir();
@@ -163,7 +163,7 @@ describe("a Node that is too old", () => {
     expect(outcome).toEqual({
       code: 1,
       stdout: "",
-      stderr: "etcdx needs Node 26.9 or newer; this is Node 26.8.2\n",
+      stderr: "etcdx needs Node 26.15 or newer; this is Node 26.14.0\n",
     });
   });
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Runs before each test file. Client threads are the default from four CPUs on, so the servers of every
-// other file get them, whatever the machine. SWAP_THREADS=1 gives each file the other configuration.
+// Runs before each test file. Client threads are off by default, so the servers of every other file
+// get them, which tests both configurations. SWAP_THREADS=1 gives each file the other configuration.
 
 import { basename } from "node:path";
 import { crc32 } from "node:zlib";
