@@ -32,7 +32,7 @@ import { API, type Project, SignatureKind, type Type } from "typescript/sync";
 import { isTestFile, type Violation } from "./source-files.ts";
 
 /** What runs for long, and for many. */
-const JUDGED = /^src\/(?:server|client|platform|convert|library)\//;
+const JUDGED = /^src\/(?:server|client|platform|member\/conversion|library)\//;
 const MESSAGE =
   "nobody hears when this promise fails, and that ends the process: give it a second function";
 

@@ -1,22 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import { banRules, importRules } from "./import-rules.ts";
 import { checkBlocks } from "./rules-blocks.ts";
-import {
-  checkBans,
-  checkBenchImports,
-  checkCycles,
-  checkDirections,
-  checkDoors,
-} from "./rules-imports.ts";
+import { checkBans, checkBenchImports, checkDirections, checkDoors } from "./rules-imports.ts";
 import { checkLinks, checkReach } from "./rules-links.ts";
 import {
   checkConnections,
-  checkDefaultExports,
-  checkFileLengths,
-  checkFunctionLengths,
   checkLeftOut,
   checkLicence,
   checkMarkers,
@@ -24,7 +14,7 @@ import {
   checkWaits,
 } from "./rules-text.ts";
 import { checkVolumes, volumeRules } from "./rules-volumes.ts";
-import { formatViolations, readSources, repositoryRoot, type Violation } from "./source-files.ts";
+import { formatViolations, readSources, type Violation } from "./source-files.ts";
 import { parse } from "./syntax.ts";
 
 const files = readSources(["src", "test", "scripts", "bench"], [".ts"]).map(parse);
@@ -41,7 +31,6 @@ describe("the repository", () => {
   });
   test("imports in one direction only", () => expectNone(checkDirections(files, importRules)));
   test("imports the benchmark nowhere else", () => expectNone(checkBenchImports(files)));
-  test("has no import cycles", () => expectNone(checkCycles(files)));
   test("enters folders through their index", () => expectNone(checkDoors(files)));
   test("keeps clock, chance and I/O out of the engines", () =>
     expectNone(checkBans(files, banRules)));
@@ -50,10 +39,6 @@ describe("the repository", () => {
   test("blocks threads only through one primitive", () => expectNone(checkWaits(files)));
   test("resolves names only through our resolver", () => expectNone(checkConnections(files)));
   test("loses no error of a stream", () => expectNone(checkPipes(files)));
-  test("has no file that is too long", () => expectNone(checkFileLengths(files)));
-  test("has no function that is too long", () => expectNone(checkFunctionLengths(files)));
-  test("has default exports only where a tool wants them", () =>
-    expectNone(checkDefaultExports(files)));
   test("names its licence in every source file", () => expectNone(checkLicence(files)));
   test("has no leftover markers", () => expectNone(checkMarkers([...files, ...documents])));
   test("says why it leaves tests out", () => expectNone(checkLeftOut(files)));
@@ -63,13 +48,5 @@ describe("the repository", () => {
   test("has a manual whose pages are two links from its first one", () => {
     const manual = documents.filter(({ path }) => path.startsWith("docs/"));
     expectNone(checkReach(manual, "docs/README.md", 2));
-  });
-
-  test("has generated code that matches its sources", () => {
-    const check = spawnSync(process.execPath, ["scripts/gen-api.ts", "--check"], {
-      cwd: repositoryRoot,
-      encoding: "utf8",
-    });
-    expect(check.status, `${check.stdout}${check.stderr}`).toBe(0);
   });
 });

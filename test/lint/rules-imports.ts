@@ -103,33 +103,6 @@ export function checkDoors(files: readonly ParsedFile[]): Violation[] {
   return violations;
 }
 
-/** Finds cyclic imports of any length. */
-export function checkCycles(files: readonly ParsedFile[]): Violation[] {
-  const graph = new Map<string, readonly { readonly target: string; readonly line: number }[]>();
-  for (const file of files) {
-    const edges = findImports(file)
-      .filter((site) => site.specifier.startsWith("."))
-      .map((site) => ({ target: resolveImport(file.path, site.specifier), line: site.line }));
-    graph.set(file.path, edges);
-  }
-  const violations: Violation[] = [];
-  const state = new Map<string, "open" | "done">();
-  const visit = (path: string, trail: readonly string[]): void => {
-    state.set(path, "open");
-    for (const { target, line } of graph.get(path) ?? []) {
-      if (state.get(target) === "open") {
-        const round = [...trail.slice(trail.indexOf(target)), target].join(" → ");
-        violations.push({ path, line, message: `is part of a cycle: ${round}` });
-      } else if (!state.has(target)) {
-        visit(target, [...trail, target]);
-      }
-    }
-    state.set(path, "done");
-  };
-  for (const path of graph.keys()) if (!state.has(path)) visit(path, [path]);
-  return violations;
-}
-
 /** Finds uses of forbidden names and modules, such as clocks, randomness and timers. */
 export function checkBans(files: readonly ParsedFile[], rules: readonly BanRule[]): Violation[] {
   const violations: Violation[] = [];

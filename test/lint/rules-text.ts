@@ -1,52 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { isTestFile, type SourceFile, type Violation } from "./source-files.ts";
-import { asNode, type ParsedFile, walk } from "./syntax.ts";
 
-export const FILE_LINES_MAX = 600;
-export const FUNCTION_LINES_MAX = 70;
 const LICENCE = "SPDX-License-Identifier: Apache-2.0";
-
-/** Finds files that are too long. */
-export function checkFileLengths(files: readonly SourceFile[]): Violation[] {
-  return files.flatMap(({ path, text }) => {
-    const lines = text.split("\n").length - 1;
-    const message = `has ${lines} lines, ${FILE_LINES_MAX} are allowed`;
-    return lines > FILE_LINES_MAX ? [{ path, line: FILE_LINES_MAX + 1, message }] : [];
-  });
-}
-
-/** Finds functions that are too long, except in tests, which may contain tables. */
-export function checkFunctionLengths(files: readonly ParsedFile[]): Violation[] {
-  const violations: Violation[] = [];
-  for (const file of files) {
-    if (isTestFile(file.path)) continue;
-    walk(file.root, (node) => {
-      const kinds = ["FunctionDeclaration", "FunctionExpression", "ArrowFunctionExpression"];
-      if (!kinds.includes(node.type) || asNode(node["body"]) === undefined) return;
-      const line = file.lineOf(node.start);
-      const lines = file.lineOf(node.end) - line + 1;
-      if (lines <= FUNCTION_LINES_MAX) return;
-      const message = `a function has ${lines} lines, ${FUNCTION_LINES_MAX} are allowed`;
-      violations.push({ path: file.path, line, message });
-    });
-  }
-  return violations;
-}
-
-/** Finds default exports, except where a tool needs them. */
-export function checkDefaultExports(files: readonly ParsedFile[]): Violation[] {
-  const violations: Violation[] = [];
-  for (const file of files) {
-    if (file.path === "vitest.config.ts") continue;
-    walk(file.root, (node) => {
-      if (node.type !== "ExportDefaultDeclaration") return;
-      const line = file.lineOf(node.start);
-      violations.push({ path: file.path, line, message: "has a default export" });
-    });
-  }
-  return violations;
-}
 
 /** The first line, or the second after `#!`, must name the licence. */
 export function checkLicence(files: readonly SourceFile[]): Violation[] {

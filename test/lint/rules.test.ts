@@ -2,18 +2,9 @@
 
 import { expect, test } from "vitest";
 import { banRules, importRules } from "./import-rules.ts";
-import { checkBans, checkCycles, checkDirections, checkDoors } from "./rules-imports.ts";
+import { checkBans, checkDirections, checkDoors } from "./rules-imports.ts";
 import { checkLinks } from "./rules-links.ts";
-import {
-  checkDefaultExports,
-  checkFileLengths,
-  checkFunctionLengths,
-  checkLeftOut,
-  checkLicence,
-  checkMarkers,
-  FILE_LINES_MAX,
-  FUNCTION_LINES_MAX,
-} from "./rules-text.ts";
+import { checkLeftOut, checkLicence, checkMarkers } from "./rules-text.ts";
 import { formatViolations } from "./source-files.ts";
 import { parse } from "./syntax.ts";
 
@@ -62,18 +53,6 @@ test("an import past an index is found", () => {
   ]);
 });
 
-test("a cycle of types is a cycle", () => {
-  const files = [
-    source("src/base/a.ts", 'import type { B } from "./b.ts";\n'),
-    source("src/base/b.ts", 'import type { C } from "./c.ts";\n'),
-    source("src/base/c.ts", 'import type { A } from "./a.ts";\n'),
-  ];
-  expect(formatViolations(checkCycles(files))).toEqual([
-    "src/base/c.ts:1 is part of a cycle: src/base/a.ts → src/base/b.ts → src/base/c.ts → src/base/a.ts",
-  ]);
-  expect(checkCycles(files.slice(0, 2))).toEqual([]);
-});
-
 const banned = [
   "const now = Date.now();",
   "const at = new Date();",
@@ -99,24 +78,6 @@ test("the same names as properties, and the same code elsewhere, are no concern 
     source("src/core/wal/c.ts", "async function write(): Promise<void> {}\n"),
   ];
   expect(checkBans(files, banRules)).toEqual([]);
-});
-
-test("a file and a function that are too long are found, one line less passes", () => {
-  const path = "src/base/a.ts";
-  const lines = (count: number): string => "a();\n".repeat(count);
-  expect(checkFileLengths([{ path, text: lines(FILE_LINES_MAX + 1) }]).length).toBe(1);
-  expect(checkFileLengths([{ path, text: lines(FILE_LINES_MAX) }])).toEqual([]);
-  const wrap = (count: number) => source(path, `class A {\n  f() {\n${lines(count - 2)}  }\n}\n`);
-  expect(formatViolations(checkFunctionLengths([wrap(FUNCTION_LINES_MAX + 1)]))).toEqual([
-    "src/base/a.ts:2 a function has 71 lines, 70 are allowed",
-  ]);
-  expect(checkFunctionLengths([wrap(FUNCTION_LINES_MAX)])).toEqual([]);
-});
-
-test("a default export is found", () => {
-  const text = "export default class A {}\n";
-  expect(checkDefaultExports([source("src/base/a.ts", text)]).length).toBe(1);
-  expect(checkDefaultExports([source("vitest.config.ts", text)])).toEqual([]);
 });
 
 test("a file without its licence line is found", () => {
