@@ -3,17 +3,11 @@ import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { WORKERS_MAX } from "./test/support/harness/free-port.ts";
 import { LeftOutReporter } from "./test/support/harness/left-out-reporter.ts";
+import { ProgressReporter } from "./test/support/harness/progress-reporter.ts";
+import { TAGS } from "./test/support/harness/tags.ts";
 import { isThorough } from "./test/support/harness/thorough.ts";
 
-/** Tests next to their source that start servers or other processes. */
-const WITH_PROCESSES = [
-  "src/cli/completion/completion-scripts.test.ts",
-  "src/core/backend/lmdb/{crash,defragment,opening}.test.ts",
-  "src/platform/{file,foreign}-lock.test.ts",
-  "src/server/bootstrap/discovery/discovery.test.ts",
-  "src/server/config/load-refusals.test.ts",
-  "src/server/assembly/reconfigure.test.ts",
-];
+const isQuick = process.env["TEST_SELECTION"] === "quick" && !isThorough;
 const FRESH_BUILD = "test/support/harness/fresh-build.ts";
 const KUBEADM = "test/kubernetes/kubeadm.test.ts";
 const ON_NODE = {
@@ -28,14 +22,6 @@ const project = (name: string, test: object) => ({
   test: { name, ...test },
 });
 
-/** The project `slow`: the integration tests that `npm test` has no time for. */
-const SLOW = [
-  testsIn(
-    "integration/{audit,backups,ci,commands,conformance,deploy,docs,flags,hostile,members,package,releases,server,store,top,undo}",
-  ),
-  "bench/tests/*.test.ts",
-];
-
 export default defineConfig({
   resolve: {
     alias: [
@@ -46,21 +32,17 @@ export default defineConfig({
     ],
   },
   test: {
-    // In order of cost.
+    tags: TAGS,
+    // A project says what its tests need. Their tags say when they run.
     projects: [
       project("lint", { include: [testsIn("lint")] }),
-      project("unit", {
-        include: ["src/**/*.test.ts", testsIn("support")],
-        exclude: WITH_PROCESSES,
-      }),
+      project("unit", { include: ["src/**/*.test.ts", testsIn("support")] }),
       // With all cases, one model takes minutes of CPU time.
       project("sim", { include: [testsIn("sim")], ...(isThorough && { testTimeout: 600_000 }) }),
       project("integration", {
-        include: [testsIn("integration"), ...WITH_PROCESSES],
-        exclude: SLOW,
+        include: [testsIn("integration"), "bench/tests/*.test.ts"],
         globalSetup: [FRESH_BUILD],
       }),
-      project("slow", { include: SLOW, globalSetup: [FRESH_BUILD] }),
       project("stress", {
         include: [testsIn("stress")],
         globalSetup: [FRESH_BUILD],
@@ -102,7 +84,10 @@ export default defineConfig({
     isolate: false,
     // These lines come at the end, all together.
     onConsoleLog: (text) => !text.startsWith("left out: "),
-    reporters: ["default", new LeftOutReporter()],
+    reporters: [
+      ...(isQuick ? ["minimal" as const, new ProgressReporter()] : ["default" as const]),
+      new LeftOutReporter(),
+    ],
     coverage: {
       include: ["src/**/*.ts"],
       exclude: ["src/api/gen", "**/testing"],

@@ -50,9 +50,9 @@ jobs:
         command:
           - npm run sim -- --seed "$((GITHUB_RUN_NUMBER * 10000))" --seeds 5000 --jobs 4 --minutes 170
           - PROPERTY_SEED=$GITHUB_RUN_NUMBER THOROUGH=1 npx vitest run $(grep -rl fast-check src test/sim)
-          - npm run stress:chaos -- --shipped --minutes 20
-          - npm run sim:mutants
-          - npm run interop:build -- --older && npm run flags:mutants
+          - npm run stress -- chaos --shipped --minutes 20
+          - npm run stress -- sim-mutants
+          - npm run interop:build -- --older && npm run stress -- flag-mutants
           - npm audit --audit-level=high
     steps:
       - uses: actions/checkout@v4

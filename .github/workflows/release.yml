@@ -42,7 +42,7 @@ jobs:
           grep --line-regexp --fixed-strings "## $VERSION" CHANGELOG.md
       - name: Check that both images were built
         run: ls "release/$VERSION/etcdx-$VERSION"-image-{amd64,arm64}.tar
-      - run: FORBID_SKIPS=1 npm run test:release
+      - run: FORBID_SKIPS=1 npx vitest run --project=release
       - uses: actions/upload-artifact@v4
         with:
           name: release

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag release
 
 import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";

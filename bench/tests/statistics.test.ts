@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag release
 
 import { expect, test } from "vitest";
 import { balancedOrder, estimate, isLevel, mean, median, p99 } from "../statistics.ts";

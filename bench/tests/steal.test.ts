@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag release
 
 import { expect, test } from "vitest";
 import { StealTime } from "../steal.ts";

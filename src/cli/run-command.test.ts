@@ -42,7 +42,7 @@ test("the end of a program is told", async () => {
 // It is left out where the system does not report the children of a process.
 test.runIf(process.platform === "linux")(
   "a step that begins after SIGTERM is killed, although its shell has ended",
-  { timeout: 30_000 },
+  { tags: ["slow"], timeout: 30_000 },
   async () => {
     const path = join(tempDir(), "socket");
     const server = createServer().listen(path);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { FakeServer } from "../../test/integration/commands/fake-server.ts";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Simulates a power failure before every single disk operation of a restore, or of defragmenting an
 // etcd database. LMDB writes our own store itself: tests with kills cover its defragmentation.

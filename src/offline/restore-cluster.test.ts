@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Restores of clusters with several members, and with users and authentication enabled.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // A corrupted store is reported before LMDB opens it, which would kill the process. Values have no
 // checksum, and free pages may have any content: there a flipped bit goes unnoticed.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import fs, { cpSync, existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";

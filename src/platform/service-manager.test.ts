@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { chmodSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { DatagramSocket } from "../../test/support/harness/datagram-socket.ts";
@@ -19,15 +19,22 @@ test.each(["path", "abstract"])(
   },
 );
 
-test("without a socket nobody is told", async () => {
-  await notifyServiceManager("READY=1", { PATH: "/nowhere" });
+/** A folder for `PATH`, whose `systemd-notify` writes its socket and arguments to the file `told`. */
+function folderWithNotify(): string {
+  const folder = tempDir();
+  const script = `#!/bin/sh\necho "$NOTIFY_SOCKET $*" >${folder}/told\n`;
+  writeFileSync(join(folder, "systemd-notify"), script, { mode: 0o755 });
+  return folder;
+}
+
+test("without a socket, systemd-notify is not started", async () => {
+  const folder = folderWithNotify();
+  await notifyServiceManager("READY=1", { PATH: folder });
+  expect(readdirSync(folder)).toEqual(["systemd-notify"]);
 });
 
 test("where this process does not get through, systemd-notify is asked", async () => {
-  const folder = tempDir();
-  const program = join(folder, "systemd-notify");
-  writeFileSync(program, `#!/bin/sh\necho "$NOTIFY_SOCKET $*" >${folder}/told\n`);
-  chmodSync(program, 0o755);
+  const folder = folderWithNotify();
   const environment = { NOTIFY_SOCKET: join(folder, "gone"), PATH: folder };
   await notifyServiceManager("STOPPING=1", environment);
   expect(readFileSync(join(folder, "told"), "utf8")).toBe(`${folder}/gone STOPPING=1\n`);

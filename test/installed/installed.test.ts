@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag release
 //
 // The package as a user gets it: packed, installed into an empty folder that is then read-only, and
 // run by an ordinary user on old and new releases of Node 26. Only a CI step runs this: it needs the registry,
@@ -44,6 +45,7 @@ const asUser = isRoot
   ? ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups", "env", "HOME=/nowhere"]
   : [];
 const machine = process.arch === "x64" ? "amd64" : process.arch;
+const GATE = { tags: ["thorough"] };
 /** The oldest supported release, and the newest. */
 const versions = ["26.15", "26"];
 
@@ -72,7 +74,7 @@ console.log(new TextDecoder().decode(kvs[0]?.value));
 const TOOLS = ["jest@30.5.2", "publint@0.3.25", "@arethetypeswrong/cli@0.18.5"];
 
 const jestBody = `
-test("a server, and a client with bytes, a watch and a lock", async () => {
+test("a server, and a client with bytes, a watch and a lock", GATE, async () => {
   const server = await startEtcd();
   const etcd = new Etcd(server, { timeoutMs: 30000 });
   const watch = etcd.watch(Buffer.from("k"));
@@ -85,7 +87,7 @@ test("a server, and a client with bytes, a watch and a lock", async () => {
   await server.stop();
 }, 60000);
 
-test("a cluster", async () => {
+test("a cluster", GATE, async () => {
   const cluster = await startCluster(3);
   const etcd = new Etcd(cluster, { transport: "builtin", timeoutMs: 30000 });
   expect(await etcd.put("k", "v")).toBe(2);
@@ -171,7 +173,7 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
       rmSync(folder, { recursive: true, force: true });
     });
 
-    test.each(versions)("serves, saves and restores on Node %s", async (version) => {
+    test.each(versions)("serves, saves and restores on Node %s", GATE, async (version) => {
       const node = nodeOf(version);
       const run = (name: string, ...words: string[]): string => {
         const [file = "", ...rest] = [...asUser, node, name, ...words];
@@ -208,7 +210,7 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
       expect(run("-p", 'typeof require("etcdx").Etcd')).toBe("function\n");
     });
 
-    test.each(versions)("does on Node %s what the manual shows", async (version) => {
+    test.each(versions)("does on Node %s what the manual shows", GATE, async (version) => {
       const server = await startEtcd();
       const { text, prints } = pageProgram(server.clientUrls[0] ?? "");
       const place = userDir();
@@ -226,7 +228,7 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
       ["26.15", "default.test.js", []],
       ["26", "default.test.js", []],
       ["26", "modules.test.mjs", ["--experimental-vm-modules"]],
-    ])("runs in Jest on Node %s: %s", (version, file, flags) => {
+    ])("runs in Jest on Node %s: %s", GATE, (version, file, flags) => {
       const words = [...flags, tool("jest"), `--cacheDirectory=${tempDir()}`, file];
       const run = spawnSync(nodeOf(version), words, {
         cwd: join(folder, "jest"),
@@ -240,22 +242,26 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
     test.each([
       ["publint", "--strict"],
       ["attw", "--no-color"],
-    ])("passes %s", (name, flag) => {
+    ])("passes %s", GATE, (name, flag) => {
       const words = [tool(name), join(folder, `etcdx-${ETCDX_VERSION}.tgz`), flag];
       const { status, stdout, stderr } = spawnSync(process.execPath, words, { cwd: folder });
       expect(status, `${stdout}${stderr}`).toBe(0);
     });
 
-    test.each(["client", "embed"])("says on Node 24 that etcdx/%s needs a newer one", (name) => {
-      for (const load of ["import", "require"]) {
-        const run = spawnSync(nodeOf("24"), ["-e", `${load}("etcdx/${name}")`], { cwd: folder });
-        expect(String(run.stderr)).toContain(
-          "etcdx needs Node 26.15 or newer, and this is Node 24.",
-        );
-      }
-    });
+    test.each(["client", "embed"])(
+      "says on Node 24 that etcdx/%s needs a newer one",
+      GATE,
+      (name) => {
+        for (const load of ["import", "require"]) {
+          const run = spawnSync(nodeOf("24"), ["-e", `${load}("etcdx/${name}")`], { cwd: folder });
+          expect(String(run.stderr)).toContain(
+            "etcdx needs Node 26.15 or newer, and this is Node 24.",
+          );
+        }
+      },
+    );
 
-    test("has declarations that a strict compiler takes", () => {
+    test("has declarations that a strict compiler takes", GATE, () => {
       const words = ["--noEmit", "--strict", "--target", "es2024", "--module", "nodenext"];
       words.push("--types", "node", "--typeRoots", join(root, "node_modules/@types"));
       words.push("main.ts", "page.ts", "required.cts");

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag kubernetes
 //
 // The StatefulSet of `etcdx backup`, beside a cluster with a password that is reached through a Service.
 

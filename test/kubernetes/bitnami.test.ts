@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag kubernetes
 //
 // The move from Bitnami's chart. Upstream etcd stands in for it, with that chart's names and paths.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag kubernetes
 //
 // `changes` and its undo on the node's own store, for a pod that runs and has a volume.
 

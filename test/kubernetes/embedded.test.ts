@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag kubernetes
 //
 // A parent chart embeds ours, as the chart's README describes.
 

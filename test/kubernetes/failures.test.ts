@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag kubernetes
 //
 // Bad templates, members that are down, and stops that must not hang. The release has the default values.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag kubernetes
 //
 // The procedures for kubeadm, on the node's own store, which begins as etcdx.
 

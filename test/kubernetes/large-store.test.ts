@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag kubernetes
 //
 // Repairs during which pods wait for each other, on one release with the default values. Its store is so
 // large that a member is a learner for longer than a hook takes to end.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag kubernetes
 //
 // Scaling, lost volumes and the restore of a file, on one release with the default values.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag kubernetes
 //
 // Changes of the pod template, on one release with the default values for each version of Helm.
 // The gate runs the first test, with Helm 4.
@@ -44,7 +45,9 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE)).each(HELMS)("with Helm %i, a releas
   beforeEach(() => release.explainFailure());
   afterAll(() => release.delete());
 
-  test("is upgraded one pod at a time, and --wait waits for that", async () => {
+  test("is upgraded one pod at a time, and --wait waits for that", {
+    tags: helm === 4 ? ["thorough"] : [],
+  }, async () => {
     expect(await strategy()).toBe("OnDelete");
     const outcome = await release.underWrites(() => release.complete(upgrade, { TAG: "latest" }));
     expect([inAnyOrder(outcome), await release.images()]).toEqual([EACH_ONCE, ["etcdx:latest"]]);

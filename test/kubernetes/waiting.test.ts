@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag kubernetes
 //
 // Terminating pods that cannot see the other pods, or whose token is rejected.
 

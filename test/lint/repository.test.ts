@@ -1,9 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag essential
 
 import { describe, expect, test } from "vitest";
 import { banRules, importRules } from "./import-rules.ts";
 import { checkBlocks } from "./rules-blocks.ts";
-import { checkBans, checkBenchImports, checkDirections, checkDoors } from "./rules-imports.ts";
+import {
+  checkBans,
+  checkBenchImports,
+  checkDirections,
+  checkDoors,
+  checkSharedCode,
+} from "./rules-imports.ts";
 import { checkLinks, checkReach } from "./rules-links.ts";
 import {
   checkConnections,
@@ -11,6 +18,7 @@ import {
   checkLicence,
   checkMarkers,
   checkPipes,
+  checkTags,
   checkWaits,
 } from "./rules-text.ts";
 import { checkVolumes, volumeRules } from "./rules-volumes.ts";
@@ -32,6 +40,8 @@ describe("the repository", () => {
   test("imports in one direction only", () => expectNone(checkDirections(files, importRules)));
   test("imports the benchmark nowhere else", () => expectNone(checkBenchImports(files)));
   test("enters folders through their index", () => expectNone(checkDoors(files)));
+  test("has in cli only what several commands use", () => expectNone(checkSharedCode(files)));
+  test("runs each test file in one place", () => expectNone(checkTags(files)));
   test("keeps clock, chance and I/O out of the engines", () =>
     expectNone(checkBans(files, banRules)));
   test("accesses other volumes than the data's only from child processes", () =>

@@ -5,6 +5,7 @@ import { isTestFile, resolveImport, type Violation } from "./source-files.ts";
 import { asNode, findImports, type ParsedFile, type SyntaxNode, walk } from "./syntax.ts";
 
 const SRC = "src/";
+const COMMAND = /^src\/commands\/((?:(?:ctl|util)\/)?[\w-]+)/;
 
 function within(folder: string, path: string): boolean {
   return path === folder || path.startsWith(`${folder}/`);
@@ -148,4 +149,24 @@ function usedName(
     key === "exported" ||
     parent?.type === "TSQualifiedName";
   return isName ? undefined : String(node["name"]);
+}
+
+/** Finds files in `cli` that only one command uses. A group such as `ctl member` counts as one command. */
+export function checkSharedCode(files: readonly ParsedFile[]): Violation[] {
+  const importers = new Map<string, string[]>();
+  for (const file of files.filter(({ path }) => !isTestFile(path))) {
+    for (const { specifier } of findImports(file).filter((site) => site.specifier.startsWith(".")))
+      importers.getOrInsert(resolveImport(file.path, specifier), []).push(file.path);
+  }
+  return [...importers.keys()].flatMap((path) => {
+    if (!within("src/cli", path)) return [];
+    // Iterating a set also visits what is added meanwhile.
+    const reached = new Set([path]);
+    for (const each of reached)
+      if (within("src/cli", each)) for (const user of importers.get(each) ?? []) reached.add(user);
+    const users = [...reached].filter((each) => !within("src/cli", each));
+    const [owner, ...others] = new Set(users.map((user) => COMMAND.exec(user)?.[1]));
+    if (owner === undefined || others.length > 0) return [];
+    return [{ path, line: 1, message: `is only used by commands/${owner}: move it there` }];
+  });
 }

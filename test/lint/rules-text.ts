@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { GROUPS, moduleTagsOf } from "../support/harness/tags.ts";
 import { isTestFile, type SourceFile, type Violation } from "./source-files.ts";
 
 const LICENCE = "SPDX-License-Identifier: Apache-2.0";
@@ -110,4 +111,19 @@ export function checkPipes(files: readonly SourceFile[]): Violation[] {
     "src/server/gateway/tcp-gateway.ts",
     "src/library/embed/peer-gate.ts",
   ]);
+}
+
+/** Finds test files that would run nowhere, or in two places. */
+export function checkTags(files: readonly SourceFile[]): Violation[] {
+  // `npm test` lacks the programs that the first kind needs, and no group runs the projects of the second.
+  const needsGroup = /^test\/(?:interop|stress|kubernetes|installed|release)\//;
+  const needsNoProgram = /^(?:src|test\/(?:lint|sim|support))\//;
+  return files.flatMap(({ path, text }) => {
+    if (!path.endsWith(".test.ts")) return [];
+    const [tag = "none", ...further] = moduleTagsOf(text);
+    const sampled = needsGroup.test(path) ? [] : ["none", "essential", "slow"];
+    const allowed = needsNoProgram.test(path) ? sampled : [...sampled, "thorough", ...GROUPS];
+    if (further.length === 0 && allowed.includes(tag)) return [];
+    return [{ path, line: 2, message: `needs one of these module tags: ${allowed.join(", ")}` }];
+  });
 }

@@ -2,9 +2,9 @@
 
 import { expect, test } from "vitest";
 import { banRules, importRules } from "./import-rules.ts";
-import { checkBans, checkDirections, checkDoors } from "./rules-imports.ts";
+import { checkBans, checkDirections, checkDoors, checkSharedCode } from "./rules-imports.ts";
 import { checkLinks } from "./rules-links.ts";
-import { checkLeftOut, checkLicence, checkMarkers } from "./rules-text.ts";
+import { checkLeftOut, checkLicence, checkMarkers, checkTags } from "./rules-text.ts";
 import { formatViolations } from "./source-files.ts";
 import { parse } from "./syntax.ts";
 
@@ -127,4 +127,27 @@ test("a link to a heading that is gone is found, in this document and in another
     { path: "docs/y.md", text: "## Here\n```sh\n# gone\n```\n" },
   ];
   expect(checkLinks(documents, () => true).map(({ line }) => line)).toEqual([2, 3]);
+});
+
+test("a file in cli that only one command reaches is found", () => {
+  const files = [
+    source("src/cli/a.ts", 'import "./b.ts";\n'),
+    source("src/commands/ctl/member/add.ts", 'import "../../../cli/a.ts";\n'),
+    source("src/commands/ctl/member/list.ts", 'import "../../../cli/a.ts";\n'),
+    source("src/commands/ctl/get.ts", 'import "../../cli/b.ts";\n'),
+  ];
+  expect(formatViolations(checkSharedCode(files))).toEqual([
+    "src/cli/a.ts:1 is only used by commands/ctl/member: move it there",
+  ]);
+});
+
+test.each([
+  ["src/a.test.ts", [], true],
+  ["src/a.test.ts", ["store"], false],
+  ["test/integration/a.test.ts", ["slow", "store"], false],
+  ["test/interop/a.test.ts", [], false],
+  ["test/interop/a.test.ts", ["store"], true],
+])("%s with the tags %j runs in one place: %s", (path, tags, isValid) => {
+  const text = tags.map((tag) => `// @module-tag ${tag}\n`).join("");
+  expect(checkTags([{ path, text }]).length).toBe(isValid ? 0 : 1);
 });

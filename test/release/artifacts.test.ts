@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag release
 //
 // The files that `npm run release` has built for the checkout's version, as a user downloads them.
 // RELEASE_REPOSITORY and RELEASE_IMAGE are the values that it got for --repository and --image.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";

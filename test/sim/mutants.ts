@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// npm run sim:mutants                             every mutation, up to 2,000 seeds each
-// npm run sim:mutants -- --only "forget"          those with this in their names
-// npm run sim:mutants -- --seeds 200 --jobs 1
+// npm run stress -- sim-mutants                             every mutation, up to 2,000 seeds each
+// npm run stress -- sim-mutants --only "forget"          those with this in their names
+// npm run stress -- sim-mutants --seeds 200 --jobs 1
 //
 // Inserts one bug at a time into the engines and counts the seeds until a check detects it; 0 if the
 // story of `figure-eight.ts`, `late-revoke.ts` or `late-renewal.ts` does. A separate process changes the sources while

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag essential
 //
 // A short batch for every test run; use `npm run sim` for long ones.
 
@@ -14,7 +15,9 @@ import { MUTATIONS } from "./mutations.ts";
 import { shrink } from "./shrink.ts";
 import { simulate } from "./world.ts";
 
-const SEEDS = 10;
+/** The gate runs 500. */
+const SEEDS = 3;
+const SLOW = { tags: ["slow"] };
 /** Ten times the usual duration, for busy machines. */
 const BATCH_TIMEOUT_MS = 300_000;
 
@@ -34,7 +37,7 @@ test(
   BATCH_TIMEOUT_MS,
 );
 
-test("the same seed gives the same transcript, byte for byte", async () => {
+test("the same seed gives the same transcript, byte for byte", SLOW, async () => {
   const first = await simulate({ seed: 3, trace: true });
   const second = await simulate({ seed: 3, trace: true });
   expect(second.lines.length).toBeGreaterThan(1000);
@@ -48,7 +51,7 @@ describe("the simulator notices", () => {
     for (const mutation of MUTATIONS) expect(mutatedFiles(mutation).size).toBeGreaterThan(0);
   });
 
-  /** Mutations that a few seeds detect; `npm run sim:mutants` tries all. */
+  /** Mutations that a few seeds detect; `npm run stress -- sim-mutants` tries all. */
   const quick = [
     "acknowledge before the sync",
     "read by a lease after stepping down",
@@ -59,6 +62,7 @@ describe("the simulator notices", () => {
 
   test.each(sampleOf(quick, 3))(
     "a fault of the engines: %s",
+    { ...SLOW, timeout: BATCH_TIMEOUT_MS },
     (name) => {
       expect(MUTATIONS.map((mutation) => mutation.name)).toContain(name);
       const script = join(import.meta.dirname, "mutants.ts");
@@ -66,7 +70,6 @@ describe("the simulator notices", () => {
       const report: unknown = JSON.parse(stdout.toString().trim().split("\n").at(-1) ?? "null");
       expect(report).toMatchObject({ check: expect.any(String) });
     },
-    BATCH_TIMEOUT_MS,
   );
 });
 
@@ -146,7 +149,7 @@ describe("histories", () => {
   });
 });
 
-test("a list of faults shrinks to those that a failure needs", async () => {
+test("a list of faults shrinks to those that a failure needs", SLOW, async () => {
   // Two of three voters lose their disks: beyond the guarantees, and impossible to survive.
   const faults: Fault[] = [
     { atMs: 1000, kind: "pause", target: 2, forMs: 300 },

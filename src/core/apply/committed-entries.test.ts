@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Entries that etcd commits, although etcdx rejects the same requests from its own clients.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Ranges in slices on a real store, whose pages a simulated kernel cache evicts.
 

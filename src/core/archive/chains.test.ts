@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import * as fc from "fast-check";
 import { expect, test } from "vitest";

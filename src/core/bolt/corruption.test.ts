@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Corrupted files. Reading any of them ends, with a `BoltError` or with pairs in ascending order, and
 // the checker reports all errors that the format can reveal.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Computations on corrupted databases: the result is an answer or an error with the file's name, and
 // always the original answer if the pages in use are intact.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // A model of etcd's Go client: its round robin, attempts and backoff, and its keep-alive stream.
 

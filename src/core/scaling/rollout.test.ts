@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Explores every state that a rollout reaches while the template changes and a pod fails at any time.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Explores every state that the steps reach while the size changes and pods fail at any time.
 

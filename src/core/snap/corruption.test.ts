@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Corrupted `.snap` files: each is refused with its path, none is misread.
 

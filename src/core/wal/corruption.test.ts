@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { describe, expect, test } from "vitest";
 import type { SimDisk } from "../../../test/support/harness/sim-disk.ts";

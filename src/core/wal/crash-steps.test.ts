@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Simulates a power failure before every single write, sync, rename and removal of a WAL, with the
 // loss of any subset of the unsynced data.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Power failures at any moment: synced entries survive, and a prefix of the others.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Properties of etcd's log files that are not visible in its small fixtures.
 

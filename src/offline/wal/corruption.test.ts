@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Logs of genuine etcd, corrupted in every way: never a hang, an unexpected exception, or a wrong
 // answer without an error. Corruption is reported with its place, or the answer is the same.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { webcrypto, X509Certificate } from "node:crypto";
 import type { Extension } from "@peculiar/x509";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // The checks of a store before it is opened; the file is read and never changed.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Simulates a power failure before every single disk operation of a first start, and of a start
 // that repairs the state after an earlier power failure.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { MessageChannel } from "node:worker_threads";
 import { expect, onTestFinished, test } from "vitest";

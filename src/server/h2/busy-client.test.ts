@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Frames that ordinary clients send in large numbers are cheap, and do not end the connection.
 

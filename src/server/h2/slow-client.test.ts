@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { describe, expect, test, vi } from "vitest";
 import { ErrorCode, FLAG_END_STREAM, FRAME_RST_STREAM } from "../../api/http2/frames.ts";

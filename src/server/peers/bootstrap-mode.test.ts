@@ -99,7 +99,9 @@ test("a member that joins may spell its address in another way than the cluster"
   });
 });
 
-test("a member joins a cluster whose responses take over a second", async () => {
+test("a member joins a cluster whose responses take over a second", {
+  tags: ["slow"],
+}, async () => {
   const answers = { "/members": members, "/version": versionAnswer("3.7.0") };
   const join = async (url: string): Promise<void> => {
     const config = configOf(...own, `--initial-cluster=m1=${PEER},m2=${url}`);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";

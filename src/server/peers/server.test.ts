@@ -45,6 +45,6 @@ test("a request of a web page reaches no endpoint", async () => {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const post = async (headers: Record<string, string>) =>
     (await fetch(`${url}/raft`, { method: "POST", headers })).status;
-  expect([await post({}), await post({ initialFingerprint: url })]).toEqual([200, 403]);
+  expect([await post({}), await post({ origin: url })]).toEqual([200, 403]);
   server.close();
 });

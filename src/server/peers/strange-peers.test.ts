@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // What answers at a member's URL may be no member: another port, another cluster, a proxy, nothing.
 

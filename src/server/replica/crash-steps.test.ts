@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Simulates a power failure before every single disk operation while a member logs, takes
 // snapshots, releases the log and deletes old files.

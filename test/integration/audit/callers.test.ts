@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { readFileSync } from "node:fs";
 import { credentials } from "@grpc/grpc-js";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag recovery
 
 import { randomBytes } from "node:crypto";
 import {
@@ -105,7 +106,9 @@ async function restoredByChart(...words: readonly string[]) {
 }
 
 describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () => {
-  test("--backup-to: encrypted files are uploaded up to the stop, and restore, list and undo read them", async () => {
+  test("--backup-to: encrypted files are uploaded up to the stop, and restore, list and undo read them", {
+    tags: ["thorough"],
+  }, async () => {
     const { s3, uploaded } = await bucket();
     const [key, identity] = [await generateX25519Identity(), join(tempDir(), "key")];
     writeFileSync(identity, key);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // What the model in test/sim/startup takes for granted, with real members in this process.
 

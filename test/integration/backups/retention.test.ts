@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag recovery
 //
 // How many log segments and snapshot files a server keeps.
 

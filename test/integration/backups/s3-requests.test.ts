@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // Responses that S3 and compatible servers give, but rclone does not.
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { GROUPS } from "../../support/harness/tags.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -12,15 +14,22 @@ const root = join(import.meta.dirname, "../../..");
 const STEPS = `
 cd "$(dirname "$CI_STEPS")" && mkfifo pipe
 say() { echo "$1"; }
-stage gate first
+stage setup first
 step send 1 bash -c 'echo hello >pipe'
 lane
 step receive 1 cat pipe
 stage gate second
 step check "\${MINUTES:-1}" bash -c "\${CHECK:-true}"
 step files 1 say " ✓ |unit| src/a.test.ts (2 tests) 12345ms"
-stage all third
-step rest 1 true
+stage gate later
+\${LATER:-}
+stage store third
+scope groups
+step tools 1 true
+scope store
+step rest 1 bash -c "\${CHECK:-true}"
+stage clients fourth
+step other 1 true
 `;
 
 function run(words: readonly string[], variables: Readonly<Record<string, string>> = {}) {
@@ -33,20 +42,24 @@ function run(words: readonly string[], variables: Readonly<Record<string, string
   return { ...done, results, last: done.stdout.trimEnd().split("\n").at(-1) };
 }
 
-test("the gate runs its own stages, and --all adds the others", () => {
+test("the gate and each group run the setup and their own stages", () => {
   const gate = run([]);
   expect(gate).toMatchObject({ status: 0, last: "4 passed, 0 failed" });
   expect(gate.stdout).toContain("[receive] hello\n");
   expect(gate.stdout).toContain(" 12 s  src/a.test.ts\n");
-  expect(run(["--all"])).toMatchObject({ status: 0, last: "5 passed, 0 failed" });
+  expect(run(["store"])).toMatchObject({
+    status: 0,
+    results: ["send passed", "receive passed", "tools passed", "rest passed"],
+  });
+  expect(run(["clients", "store"]).last).toBe("5 passed, 0 failed");
 });
 
 test.each([
   ["fails", { CHECK: "false" }],
   ["takes too long", { CHECK: "cat pipe", MINUTES: "0.001" }],
 ])("the run stops after the stage of a step that %s", (_, variables) => {
-  const { status, results, last } = run(["--all"], variables);
-  expect(results.slice(2)).toEqual(["check FAILED", "files passed", "rest not run"]);
+  const { status, results, last } = run([], { ...variables, LATER: "step later 1 true" });
+  expect(results.slice(2)).toEqual(["check FAILED", "files passed", "later not run"]);
   expect([status, last]).toEqual([1, "3 passed, 1 failed"]);
 });
 
@@ -55,9 +68,9 @@ test.each([0, 69])("a step that skips and exits with %i fails every run but the 
   const gate = run([], variables);
   expect(gate).toMatchObject({ status: 0, last: "3 passed, 0 failed, 1 skipped" });
   expect(gate.stdout).toContain("=== what check skipped\nSKIPPED: it needs root\n");
-  expect(run(["--all"], variables)).toMatchObject({
+  expect(run(["store"], variables)).toMatchObject({
     status: 1,
-    last: "4 passed, 0 failed, 1 skipped",
+    last: "3 passed, 0 failed, 1 skipped",
   });
   expect(run(["check"], variables)).toMatchObject({ status: 1, results: ["check skipped"] });
 });
@@ -91,9 +104,10 @@ test("a process that a step leaves behind does not keep the run waiting", () => 
 });
 
 test("steps can be listed, and run by name", () => {
-  expect(run(["--list"]).stdout).toMatch(/^send +gate +first\n(.*\n){3}rest +all +third\n$/);
+  expect(run(["--list"]).stdout).toMatch(/^setup +send\n(.*\n){5}clients +other\n$/);
   expect(run(["rest", "check"]).results).toEqual(["rest passed", "check passed"]);
-  expect(run(["rest", "typo"])).toMatchObject({ status: 2, stdout: "" });
+  for (const words of [["rest", "typo"], ["store", "rest"], ["gate"], [""]])
+    expect(run(words)).toMatchObject({ status: 2, stdout: "" });
 });
 
 test("every test file that .ci/steps names exists", () => {
@@ -101,13 +115,21 @@ test("every test file that .ci/steps names exists", () => {
   const patterns = text.match(/\btest\/[\w/{},.-]+/g) ?? [];
   const listed = spawnSync("bash", ["-c", `echo ${patterns.join(" ")}`], { encoding: "utf8" });
   const paths = listed.stdout.trim().split(" ");
-  expect(paths).toContain("test/interop/migration/takeover.test.ts");
+  expect(paths).toContain("test/interop/recovery/campaign.test.ts");
   expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([]);
 });
 
-test("--all forbids skips in the unit and simulation tests that need another program", () => {
-  const script = `stage() { :; }; lane() { :; }; step() { :; }; source .ci/steps
-    vitest() { echo "FORBID_SKIPS=$FORBID_SKIPS $*"; }; all_cases`;
-  const { stdout } = spawnSync("bash", ["-c", script], { cwd: root, encoding: "utf8" });
-  expect(stdout).toMatch(/^FORBID_SKIPS=1 .* test\/sim\/datadriven\/raft\/raft\.test\.ts\b/);
+test("each group has a tag, and a step that runs the tests with that tag", () => {
+  const text = readFileSync(join(root, ".ci/steps"), "utf8");
+  const tagged = text.matchAll(/^stage (\S+) .*\n(?:(?!stage).*\n)*?step .* tagged \1\b/gm);
+  expect([...tagged].map(([, group]) => group)).toEqual(GROUPS);
+});
+
+test("a table of commands runs all of them, and fails if one does", () => {
+  const script = `stage() { :; }; lane() { :; }; scope() { :; }; step() { :; }; source .ci/steps
+    printf 'false\\necho next\\n' | each_line`;
+  expect(spawnSync("bash", ["-c", script], { cwd: root, encoding: "utf8" })).toMatchObject({
+    status: 1,
+    stdout: "+ false\nfailed: false\n+ echo next\nnext\n",
+  });
 });

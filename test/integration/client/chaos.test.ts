@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 // Processes compete for one lock through the library, on both transports, while connections are
 // black-holed, members restart, and holders are paused beyond their TTL.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // The offline program with missing, truncated, damaged, unsuitable or locked files: it must print
 // one line of error with file, cause and remedy, exit with etcdutl's code, and change or create no

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // Stores and snapshots with flipped bits, zeroed pages and truncated ends: a check must always
 // finish, either with findings or with the answer for the intact file, and never with another kind

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 
 import { join } from "node:path";
 import { expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 
 /** The output of `check` for data directories of both kinds, intact and damaged. */
 import { createHash } from "node:crypto";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 
 /**
  * Runs every command line with our client program and with the genuine etcdctl, each with its own

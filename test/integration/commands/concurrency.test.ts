@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 
 /**
  * `lock` and `elect` of our client program compared with the genuine one, on one genuine server.

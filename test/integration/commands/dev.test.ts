@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // How `etcdx dev` handles faults during its start. The manual's page about clusters tests a normal one.
 

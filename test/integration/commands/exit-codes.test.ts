@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // Exit code 0 means that a tool did what was asked, at the cluster that was named.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 
 /** The client behind an HTTP proxy, compared with etcd's if that is built. */
 import { once } from "node:events";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 
 /**
  * `watch -i` of our client program compared with the genuine one, line by line: each has its own

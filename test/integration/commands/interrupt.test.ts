@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // Sends SIGINT and SIGTERM to the real program while it creates files: it exits by that signal, the
 // source is unchanged, and the target is complete or absent, without any leftovers.

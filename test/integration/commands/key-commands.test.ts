@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 
 /**
  * The commands that etcdctl does not have, on the same history in our server and in the genuine

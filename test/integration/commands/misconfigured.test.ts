@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 
 /**
  * Twelve wrong configurations of a client or its server, and the line of output that identifies

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 
 /**
  * The output of every kind of answer in every format, compared with reviewed files: one for each

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 
 /** What `etcdx ctl` shows to users at a terminal, but not to scripts. */
 import { once } from "node:events";

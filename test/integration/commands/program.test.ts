@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 
 /** The program as a process: its names, its start on an old Node, TLS, and its errors. */
 import { execFileSync, spawn, spawnSync } from "node:child_process";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // Long operations on files show their progress on a terminal and remove it afterwards; they show
 // none without a terminal or under the names of etcd's programs. Each reading of the clock advances

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // Read-only commands must leave everything unchanged: every file's content, mode and times, and the
 // entries of every directory, for intact and damaged members.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // `etcdx util recover` on directories that no server has written: members of one restored cluster,
 // with more entries in some logs than in others. test/integration/members/recover.test.ts has killed servers.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // What can be restored from the store of a member that has lost its WAL or the end of it.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // The commands that write earlier values back keep leases and bytes, and those that read history.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 
 /** Which server certificates our client accepts, compared with etcd's client if that is built. */
 import { existsSync, readFileSync } from "node:fs";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // `get --snapshot` has its own implementation of a range, which must respond as the server does.
 

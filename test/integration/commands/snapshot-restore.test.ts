@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // Restores compared with genuine etcdutl: log lines, errors and exit codes byte for byte, without
 // bbolt's own log lines, which we do not have.

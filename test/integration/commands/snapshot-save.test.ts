@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // Snapshots saved by our client program compared with genuine etcdctl, from one genuine server:
 // files, output, log lines and exit codes.

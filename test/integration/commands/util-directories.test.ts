@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // `etcdutl defrag` and `migrate` compared with the genuine ones, on copies of the same data
 // directories: output, errors, exit codes and the databases' final content. Ignores bbolt's log

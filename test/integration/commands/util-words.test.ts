@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // Command lines of etcdutl, valid and invalid, compared with the genuine program: output, errors
 // and exit codes byte for byte, with all of its flags. Ignores times, bbolt's own lines, stack

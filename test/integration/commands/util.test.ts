@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // The offline program compared with genuine etcdutl: output, errors and exit codes byte for byte,
 // on copies of the same files. The text of help is our own. Genuine hashkv writes to its input;

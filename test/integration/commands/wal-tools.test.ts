@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 
 /** The output and exit codes of `wal dump`, `wal verify` and `wal repair`. */
 import {

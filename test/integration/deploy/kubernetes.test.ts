@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag kubernetes
 //
 // The cluster's manifests and the command of their container: runs it three times with the
 // variables of its pods, on local ports instead of their addresses.

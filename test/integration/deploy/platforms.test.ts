@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // What other platforms need, as far as it shows here. `npm run platforms` runs on emulators.
 

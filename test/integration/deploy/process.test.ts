@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // What scripts and installers do to etcd's process, and where Node's defaults differ from Go's.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // The text that a release changes. `.ci/release` builds whole releases.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Existing configurations of users who switch from etcd must start a member unchanged, except for
 // addresses and directories, which a test must not use.

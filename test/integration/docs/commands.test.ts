@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Runs the commands in the manual, those of a page one after the other in an empty folder. The mark
 // of a block says what it needs: `sh` a new member, `sh stopped` the directory of a stopped one,

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 //
 // Follows docs/init.md. Beyond its commands, only the lines that `etcdx init` prints are run.
 

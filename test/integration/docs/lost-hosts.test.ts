@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 //
 // All hosts of an `etcdx init` cluster are lost under writes, and the manual brings it back.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 //
 // Follows the manual's procedures for several machines, as written. Between them, each test causes
 // the failure that the next one is for, and checks which keys have survived.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // The shipped units under systemd, installed as the manual says: one member, its observer, and its backup.
 

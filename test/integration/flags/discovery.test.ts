@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // New members that use a running cluster for discovery, with the options that this cluster
 // requires.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Flags of a member, each with an effect that shows that it is not ignored.
 

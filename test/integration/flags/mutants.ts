@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// npm run flags:mutants                       every flag
-// npm run flags:mutants -- pre-vote max-wals  these
+// npm run stress -- flag-mutants                       every flag
+// npm run stress -- flag-mutants pre-vote max-wals  these
 //
 // Ignores one flag at a time, in a copy of this checkout, and runs the test that should detect it.
 // Exits with 1 if one did not.

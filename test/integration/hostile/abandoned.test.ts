@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 // Abandoned calls count towards a client's concurrent streams until the server has finished their
 // work, and no longer.
 

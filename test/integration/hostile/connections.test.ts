@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 // Connections that violate or abuse HTTP/2, against the real server with its real limits.
 
 import { describe, expect, test } from "vitest";

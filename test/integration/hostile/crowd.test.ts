@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 
 import { connect, type Socket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";

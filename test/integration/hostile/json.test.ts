@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 // Invalid, misleading and oversized JSON must be refused quickly, without harm to other clients.
 
 import { connect } from "node:net";

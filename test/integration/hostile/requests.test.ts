@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 // Garbled, oversized, deeply nested and too many requests, against the real server.
 
 import { describe, expect, test } from "vitest";

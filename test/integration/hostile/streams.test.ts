@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 // Streams that request too much or read too little, against the real server.
 
 import { expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // Starts that are refused or repaired, their messages, and the files afterwards.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // `--early-apply` with other features. The stall lasts until the test ends it, so each response shows
 // that the member has not waited for its WAL.

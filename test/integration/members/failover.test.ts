@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 // The switches, counters and log lines of early elections and repeated writes.
 
 import { expect, onTestFinished, test } from "vitest";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // The remaining time of a long lease after a restart of its member, with the whole server. The
 // test's clock jumps ahead, since etcd has no flag for the interval between checkpoints.

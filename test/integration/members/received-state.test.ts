@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // A member receives its leader's state and continues to serve, with the same process, connections
 // and watches.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // `etcdx util recover` after the majority of a cluster was killed while clients were writing, and
 // its directories are gone.

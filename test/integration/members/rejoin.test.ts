@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // A member that has lost its disk comes back by itself, with TLS between members and users enabled.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // What the damage campaign leaves out: a repair while the others are no quorum, and a member that
 // cannot rejoin.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // Every member applies a delete, so the member with the least memory limits it.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 
 import { execFile } from "node:child_process";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 
 import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";

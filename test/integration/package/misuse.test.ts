@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Attempt, Client, Etcd } from "../../../src/library/client.ts";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 
 // What the calls of one client share: a login, a watch stream and a keep-alive stream.
 

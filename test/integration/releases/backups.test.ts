@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // `backups/` has what each release writes outside a data directory. See `add-backups.sh`.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // The promises about earlier releases that need several processes, and are therefore scripts.
 

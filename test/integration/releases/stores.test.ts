@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // `stores/` has a data directory of each release, with that release's responses. See `add-store.ts`.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 
 import { expect, onTestFinished, test } from "vitest";
 import { Permission_Type as PermissionType } from "../../../src/api/gen/authpb.ts";

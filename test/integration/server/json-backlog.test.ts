@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // Each response is larger than the buffers of a socket, so the server must wait for room many times.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 
 import { expect, onTestFinished, test } from "vitest";
 import { AuthService, LeaseService } from "../../../src/api/gen/etcdserverpb.ts";

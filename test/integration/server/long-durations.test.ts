@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 // Node's timers turn delays over 24.8 days into a millisecond, with a warning.
 
 import { join } from "node:path";

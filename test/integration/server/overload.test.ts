@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 
 import { connect } from "node:http2";
 import { describe, expect, onTestFinished, test } from "vitest";

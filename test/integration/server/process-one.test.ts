@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // A container's program is process 1, and the kernel does not end that by signals without a
 // handler.

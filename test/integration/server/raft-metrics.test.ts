@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 // The counters of trouble move when the trouble happens.
 
 import { expect, onTestFinished, test } from "vitest";

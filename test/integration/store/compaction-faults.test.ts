@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 //
 // Crashes and a full disk during a compaction, in the shipped configuration. After a restart the member
 // has every acknowledged write, finishes the compaction unasked, and equals a member without faults.

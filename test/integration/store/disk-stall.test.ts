@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // A stalled write to the WAL: the member reports it, and leaves the work to the other members.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // A failing disk under load, and a stop under load: no acknowledged write is lost.
 

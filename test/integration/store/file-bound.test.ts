@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 //
 // Members whose files are far larger than their use defragment by themselves, one at a time.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";

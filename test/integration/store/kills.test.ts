@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 
 import { expect, test } from "vitest";
 import { isThorough, sampleOf } from "../../support/harness/thorough.ts";

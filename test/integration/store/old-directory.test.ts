@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 //
 // A backup directory after a year with the default retention and a restore in every month, and a
 // member that has seen a removal on every day. strace counts the files that each program touches.

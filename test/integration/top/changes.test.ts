@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { Client } from "../../../src/client/index.ts";

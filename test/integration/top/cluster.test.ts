@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { expect, onTestFinished, test } from "vitest";
 import type { ClusterState } from "../../../src/doctor/facts/index.ts";

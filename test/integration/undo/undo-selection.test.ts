@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 
 import { execFile, execFileSync } from "node:child_process";
 import { promisify } from "node:util";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag recovery
 
 import { execFileSync } from "node:child_process";
 import { globSync } from "node:fs";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag recovery
 //
 // Whatever happens to `etcdx backup`, the cluster does not wait for it, and what it misses is reported.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag recovery
 //
 // Follows docs/continuous-backup.md, and the undo and the restore that it links to, through five mistakes.
 // The members run under systemd, with mutual TLS and authentication.

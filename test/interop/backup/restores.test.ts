@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag recovery
 //
 // What is restored from the files of `etcdx backup` equals what the cluster had.
 
 import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, existsSync, globSync, readdirSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { KVService, LeaseService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
 import { REVISIONS_AHEAD } from "../../../src/base/revision-key.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
@@ -32,48 +33,51 @@ const CLUSTERS = [
   { name: "a mixed cluster", members: [ETCD, etcdxCommand(), etcdxCommand()] },
 ];
 
-test.each(CLUSTERS)("$name is restored exactly, also after a kill", LONG, async ({ members }) => {
-  const recorded = await RecordedCluster.create(members);
-  const { cluster } = recorded;
-  await cluster.ask(0, (client) => fill(client, 300, 10));
-  const { raftIndex } = await cluster.status(0);
-  await recorded.start();
-  expect(await recorded.health()).toMatchObject({ status: 200, gaps: [] });
-  // The members publish their version once, which may be this late.
-  expect((await cluster.status(0)).raftIndex).toBeLessThanOrEqual(raftIndex + 1);
-  expect(await recorded.findings()).toEqual(["info: the backups protect this cluster"]);
-  const states = [await stateOf(cluster)];
-  const leasedPuts = (ID: bigint) =>
-    cluster.ask(0, async (client) => {
-      await client.unary(LeaseService.leaseGrant, { ID, TTL: 777 });
-      for (const key of ["z", "a"])
-        await client.unary(KVService.put, { key: bytes(`${key}${ID}`), lease: ID });
-    });
-  await leasedPuts(1n);
-  await recorded.ctl("del", "--prefix", "fill/");
-  states.push(await stateOf(cluster));
-  await recorded.restorable();
+describe.each(CLUSTERS)("$name", ({ name, members }) => {
+  const options = { ...LONG, tags: name === "etcd 3.5" ? ["thorough"] : [] };
+  test("is restored exactly, also after a kill", options, async () => {
+    const recorded = await RecordedCluster.create(members);
+    const { cluster } = recorded;
+    await cluster.ask(0, (client) => fill(client, 300, 10));
+    const { raftIndex } = await cluster.status(0);
+    await recorded.start();
+    expect(await recorded.health()).toMatchObject({ status: 200, gaps: [] });
+    // The members publish their version once, which may be this late.
+    expect((await cluster.status(0)).raftIndex).toBeLessThanOrEqual(raftIndex + 1);
+    expect(await recorded.findings()).toEqual(["info: the backups protect this cluster"]);
+    const states = [await stateOf(cluster)];
+    const leasedPuts = (ID: bigint) =>
+      cluster.ask(0, async (client) => {
+        await client.unary(LeaseService.leaseGrant, { ID, TTL: 777 });
+        for (const key of ["z", "a"])
+          await client.unary(KVService.put, { key: bytes(`${key}${ID}`), lease: ID });
+      });
+    await leasedPuts(1n);
+    await recorded.ctl("del", "--prefix", "fill/");
+    states.push(await stateOf(cluster));
+    await recorded.restorable();
 
-  await recorded.stop("SIGKILL");
-  expect(await recorded.findings()).toEqual(["critical: etcdx backup is not running"]);
-  await leasedPuts(2n);
-  states.push(await stateOf(cluster));
-  await cluster.ask(0, async (client) => {
-    await client.unary(LeaseService.leaseRevoke, { ID: 2n });
-    const success = [
-      { requestDeleteRange: { key: bytes("a1") } },
-      { requestPut: { key: bytes("z1"), ignoreLease: true } },
-    ];
-    await client.unary(KVService.txn, { success });
+    await recorded.stop("SIGKILL");
+    expect(await recorded.findings()).toEqual(["critical: etcdx backup is not running"]);
+    await leasedPuts(2n);
+    states.push(await stateOf(cluster));
+    await cluster.ask(0, async (client) => {
+      await client.unary(LeaseService.leaseRevoke, { ID: 2n });
+      const success = [
+        { requestDeleteRange: { key: bytes("a1") } },
+        { requestPut: { key: bytes("z1"), ignoreLease: true } },
+      ];
+      await client.unary(KVService.txn, { success });
+    });
+    await recorded.start();
+    await recorded.put("last", "1");
+    states.push(await stateOf(cluster));
+    await recorded.restorable();
+    await recorded.stop();
+    expect(recorded.log).not.toMatch(/"level":"(warn|error)"(?!.*upgrade to 3.5.18)/);
+    for (const state of states) expect(await recorded.restoredState(state.revision)).toEqual(state);
+    expect((await recorded.restore("latest")).stderr).not.toContain("Warning");
   });
-  await recorded.start();
-  await recorded.put("last", "1");
-  states.push(await stateOf(cluster));
-  await recorded.restorable();
-  await recorded.stop();
-  expect(recorded.log).not.toMatch(/"level":"(warn|error)"(?!.*upgrade to 3.5.18)/);
-  for (const state of states) expect(await recorded.restoredState(state.revision)).toEqual(state);
-  expect((await recorded.restore("latest")).stderr).not.toContain("Warning");
 });
 
 test.each(RELEASES)("etcdutl of $name restores --output", LONG, async (command) => {

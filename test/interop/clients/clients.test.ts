@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // The main functions of the client libraries of three languages: in plain text, over TLS with
 // certificates, and as a user with permissions for the test's keys only.

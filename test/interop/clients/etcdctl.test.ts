@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 // Foreign etcdctl programs against our server (CONFORMANCE_SUBJECT=etcd: against genuine etcd).
 
 import { describe, expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 // Foreign etcdctl programs through our gRPC proxy (CONFORMANCE_SUBJECT=etcd: through genuine
 // etcd's).
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 // The same JSON requests in the same order get the same answers from our server and genuine etcd.
 
 import { request } from "node:http";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 // Our gRPC proxy beside genuine etcd's, with the same leasing prefix.
 
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // `--redirect-clients` behind nginx's gRPC proxy, with its default settings. nginx takes a reset stream
 // for a failed server, and opens a connection for each attempt of a call.

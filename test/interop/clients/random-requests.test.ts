@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 // The same random requests for etcd and for us: every answer, event and hash must be the same.
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";

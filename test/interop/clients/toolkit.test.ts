@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // The commands that `etcdx ctl` adds for daily work, against genuine etcd.
 

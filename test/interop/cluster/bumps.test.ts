@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // etcd and etcdx compute the same hash for a store that was restored with revision bumps.
 

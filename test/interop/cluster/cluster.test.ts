@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // Clusters of our members and genuine ones, under load, with failing members.
 

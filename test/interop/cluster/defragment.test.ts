@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // `util defrag` on data directories of genuine etcd and of our server, which then continue with
 // them.

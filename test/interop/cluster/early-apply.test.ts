@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // `--early-apply` beside members of etcd, and with programs whose only endpoint is the stalled member.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // Random requests, encoded as other protobuf libraries may, go through each member of a mixed cluster.
 // ENCODINGS_REQUESTS sets their number for each release of etcd, and ENCODINGS_SEED chooses others.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // What etcd's Go client sees at the other members while the leader changes: no request fails, and each
 // key's version equals its acknowledged puts.

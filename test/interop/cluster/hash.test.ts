@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 // The same writes produce the same hash here and in genuine etcd: both store the same bytes.
 
 import { expect, test } from "vitest";

@@ -4,7 +4,7 @@
 // them, and how much the puts slow down: ours and Go's as sender and as joining member, and Go's
 // alone for comparison.
 //
-//   npm run interop:build && npm run stress:joins -- --keys 1000000 --writers 4
+//   npm run interop:build && npm run stress -- joins --keys 1000000 --writers 4
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // Adds and removes our members and genuine ones with the client program, while clients write.
 

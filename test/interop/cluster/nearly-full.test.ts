@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // A cluster of genuine etcd at 95% of its quota migrates and rolls back with the same flag.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // When does a new voter count? In etcd at once, here when it has caught up.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // Random requests with odd and very long values in every field go through an etcd member of a mixed
 // cluster. ODD_VALUES_REQUESTS sets their number for each release of etcd, and ODD_VALUES_SEED chooses others.

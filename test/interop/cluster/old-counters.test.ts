@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // Revisions, Raft indexes and terms pass 2^31 and 2^32 in a cluster of two etcdx members and one of
 // etcd, whose responses are the expected values.

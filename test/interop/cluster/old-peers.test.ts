@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // etcd 3.4 panics on entries of later versions. However our member gets into its cluster, it must not.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // The inputs of etcd's fixes to applying entries and snapshots, beside the releases that lack them.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // Entries that etcdx composes must have the same effect on every version of etcd, also on members
 // where no client waits for them. All requests here go to the one member of etcdx, which leads.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // What becomes of a member whose disk was replaced, or restored from an older copy?
 

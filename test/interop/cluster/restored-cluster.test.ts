@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // A cluster of three with authentication enabled, restored member by member into our directories
 // without ever starting our server, and exported: genuine etcd forms a cluster from them, with the

@@ -4,7 +4,7 @@
 // 3.6, while clients write. Leases, users and roles must be the same at every stage:
 //
 //   npm run interop:build -- --older
-//   npm run stress:upgrade -- --rounds 2
+//   npm run stress -- upgrade --rounds 2
 //
 // With `--from DIRECTORY`, the cluster begins as the built checkout of an earlier etcdx release, and is
 // upgraded and rolled back on the same data directories. While it is mixed, a leader of each release is killed.

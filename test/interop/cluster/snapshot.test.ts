@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag consensus
 //
 // Snapshots of our server, taken by genuine etcdctl during writes, and read by genuine etcdutl and
 // etcd.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // A real kube-apiserver goes on working while its etcd members are replaced by ours.
 

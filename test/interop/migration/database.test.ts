@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 //
 // Database files in both directions: genuine etcd 3.7 reads, restores, serves, changes, compacts
 // and defragments ours; then we read the result, with the same answers.

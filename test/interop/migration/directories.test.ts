@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 //
 // Data directories created from snapshots and by our own members, served by either program:
 // snapshots of genuine etcd restored by us, ours restored by genuine etcdutl, and a directory taken

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 //
 // `util db` compared with genuine etcd-dump-db: the same arguments and the same output, byte for
 // byte, for the fixtures and for a new database of genuine etcd; and our own store compared with

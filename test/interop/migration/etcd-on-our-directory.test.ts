@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 //
 // Upstream etcd is started on a directory of ours without an export, as `kubeadm upgrade` may do.
 

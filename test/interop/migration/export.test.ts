@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // Our server runs on a data directory of genuine etcd with users, roles and leases, and exports it:
 // genuine etcd must find all of it, with or without writes in between.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 //
 // Genuine etcd replays a WAL of ours with many segments from the beginning, and vice versa; each
 // time the end is torn.

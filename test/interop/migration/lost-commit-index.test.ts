@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";

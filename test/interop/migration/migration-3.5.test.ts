@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 //
 // Follows docs/migration.md for etcd 3.5, with mutual TLS, authentication and removed options.
 

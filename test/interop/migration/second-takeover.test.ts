@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 //
 // An operator tries etcdx, rolls back to etcd by hand, which leaves our store behind, and tries again.
 

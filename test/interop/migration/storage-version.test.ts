@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 //
 // A storage version that was changed while the member was stopped: genuine etcd and our server
 // handle it alike.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag store
 //
 // Replaces a running cluster of genuine etcd in place with ours, member by member, and returns it
 // through exports, while clients write.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // Our server takes over data directories of genuine etcd, stopped or killed, in place.
 

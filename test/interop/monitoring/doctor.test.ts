@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag monitoring
 //
 // `doctor` and `top --once` on real members: incidents that they must name, and healthy clusters.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag monitoring
 //
 // The shipped alerts, the dashboard and `doctor` on real members, healthy and during incidents. `doctor`
 // runs where the advertised URLs respond and where they time out, and its advice is followed.

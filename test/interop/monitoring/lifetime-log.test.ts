@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag monitoring
 //
 // Whatever etcd logs during one lifetime of a cluster, etcdx logs with the same level and fields,
 // except for the messages and fields listed here.

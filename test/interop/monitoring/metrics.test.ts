@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag monitoring
 // Collectors of etcd's metrics find the same names, types and labels here.
 
 import { rmSync } from "node:fs";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag monitoring
 //
 // The thresholds and labels of the rules, on invented series; incidents.test.ts has the real ones.
 // With `promtool test rules`, each case lasts 30 minutes, and names all the alerts that then fire.

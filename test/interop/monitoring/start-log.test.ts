@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag monitoring
 //
 // What genuine etcd logs at its start and stop, our member logs too: the same messages with the same
 // fields, and in the same order where one step waits for the other. Ours may say more.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag monitoring
 // Our traces have the same spans as etcd's.
 
 import { once } from "node:events";

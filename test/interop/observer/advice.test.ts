@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 //
 // The incidents that an observer can cause. Each test follows the advice of `doctor`.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 
 import { expect, test } from "vitest";
 import { orLeftOut } from "../../support/harness/left-out.ts";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 
 import { execFileSync } from "node:child_process";
 import { existsSync, rmSync } from "node:fs";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 
 import { expect, test } from "vitest";
 import { oldestCommands } from "../../support/harness/server-command.ts";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 //
 // Faults of an observer under load. The cluster must fare as in the run without an observer.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 //
 // Follows docs/observer.md, with mutual TLS and authentication.
 

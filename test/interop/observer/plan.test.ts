@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import { freePort } from "../../support/harness/free-port.ts";

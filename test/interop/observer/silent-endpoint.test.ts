@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";

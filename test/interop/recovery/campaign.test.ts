@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag recovery
 //
 // A recovery brings back the recorded state, or says what it lacks. A seed repeats the steps, but not
 // their timing. The waits here are part of the load, since targets are times. test/README.md has the settings.

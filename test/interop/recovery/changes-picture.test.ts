@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 // The README's picture. Its commands run on a pseudo-terminal, against the store of a real API server.
 
 import { execFile } from "node:child_process";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag recovery
 //
 // What our commands make etcd send. Each 1,000 events of a late watch cost a pass that blocks its writes.
 

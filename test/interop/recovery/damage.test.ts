@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag recovery
 //
 // Damaged files and unusable volumes: exit code 0 still means an exact and complete result.
 

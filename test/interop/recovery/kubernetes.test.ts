@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag recovery
 //
 // Mistakes with kubectl and Helm, each found by `changes` and reverted by one undo, while the controllers run.
 

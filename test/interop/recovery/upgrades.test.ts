@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag recovery
 //
 // etcd 3.5 ignores a storage version that it does not know, so a wrong one shows only at its next upgrade.
 

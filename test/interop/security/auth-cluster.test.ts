@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // One of our members in a cluster with two of etcd while users and roles change: all three must
 // store the same rows.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // Our server runs on a data directory of genuine etcd with authentication enabled, and returns it.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 // Foreign etcdctl programs against our server, as users with and without permissions.
 
 import { expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // Applies a log of genuine etcd, with callers, refusals and concurrent changes of users: the
 // resulting buckets must equal those of etcd's database, row by row.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // Tokens of etcd and ours in one cluster: a token from one member is valid at all.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // Compares our verdicts with those of Go's `x509.Verify` on the chains that `go/chains` generates.
 

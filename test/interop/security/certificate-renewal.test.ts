@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // Three members switch to another certificate authority while clients write: the files are
 // replaced, without any restart.

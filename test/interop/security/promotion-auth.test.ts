@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // Promotions with authentication enabled, in clusters of etcd and etcdx.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag thorough
 //
 // The order of permissions with equal keys decides which one a later grant replaces. It comes from Go's
 // unstable sort, so it is compared with each supported etcd.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // The order of a role's permissions, compared with etcd. It decides which permission a later grant
 // replaces. Only under the name `etcd` does our server accept a grant that would have no effect.

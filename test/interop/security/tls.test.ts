@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag clients
 //
 // A cluster of our members and a genuine one, secured on all ports, used by foreign clients.
 

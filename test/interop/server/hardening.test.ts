@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 //
 // A member in a unit with one hardening option of systemd.exec(5) at a time, beside a leader of etcd.
 

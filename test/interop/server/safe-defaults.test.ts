@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 //
 // The README's table of what etcd's defaults lose or expose. Each row runs with both servers.
 

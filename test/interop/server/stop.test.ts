@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 // Every call that can wait or stream, while its member or its proxy gets SIGTERM. Clients repeat a
 // call elsewhere only if it ends as unavailable, or with its connection.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag operations
 
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 // Messages from other members that must not crash the process: false, meaningless, and from
 // strangers.
 

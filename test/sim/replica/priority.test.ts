@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Requests that a member still accepts although it has committed far more than it has applied: here
 // a member that has lost its store, before its first turn.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // The invariants of ADR 47. The files of a member are corrupted in every place, the real start
 // classifies them, and the model explores what follows from each result.

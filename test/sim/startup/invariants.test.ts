@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // The invariants of ADR 27: for three members in every reachable state, for five by seed.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // A model of `util recover`. Raft histories with deposed leaders are generated, then each member's
 // store and WAL are lost, corrupted or purged independently. The WALs are real files on a simulated disk.

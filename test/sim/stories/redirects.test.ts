@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { describe, expect, test } from "vitest";
 import { MessageType } from "../../../src/core/raft/index.ts";

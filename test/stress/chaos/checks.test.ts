@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag chaos
 //
 // Each check finds the violation that it is for, and accepts what is right.
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// npm run stress:chaos -- [--minutes 10] [--seed N] [--members 3|5] [--mixed] [--majority 3.5] [--shipped] [--archive] [--bucket] [--only "a fault"]
+// npm run stress -- chaos [--minutes 10] [--seed N] [--members 3|5] [--mixed] [--majority 3.5] [--shipped] [--archive] [--bucket] [--only "a fault"]
 
 import { parseArgs } from "node:util";
 import {

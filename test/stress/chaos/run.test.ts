@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag chaos
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ownServer } from "../../integration/members/members.ts";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// npm run stress:damage -- [--cases 100] [--seed N] [--first 1] [--clusters 2] [--reuse-processes] [--last-copies]
+// npm run stress -- damage [--cases 100] [--seed N] [--first 1] [--clusters 2] [--reuse-processes] [--last-copies]
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

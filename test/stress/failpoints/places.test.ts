@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag chaos
 
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag chaos
 
 import { expect, test } from "vitest";
 import { parseTerms, Step, takeTurn } from "./terms.ts";

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A short run of every fuzzer; use `npm run stress:fuzz` for long ones. The seed is fixed, so that only
+// @module-tag chaos
+// A short run of every fuzzer; use `npm run stress -- fuzz` for long ones. The seed is fixed, so that only
 // changes of the code can cause a failure.
 
 import { expect, test } from "vitest";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// npm run stress:fuzz -- [--inputs 1000000] [--only h2,hpack] [--seed 1] [--from 0]
+// npm run stress -- fuzz [--inputs 1000000] [--only h2,hpack] [--seed 1] [--from 0]
 
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";

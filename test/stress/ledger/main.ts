@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// npm run stress:ledger -- [--rounds 20] [--seed N] [--subject etcdx|etcd|"a command line"]
+// npm run stress -- ledger [--rounds 20] [--seed N] [--subject etcdx|etcd|"a command line"]
 
 import { parseArgs } from "node:util";
 import { resolveServer } from "../../support/harness/server-command.ts";

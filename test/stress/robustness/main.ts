@@ -2,12 +2,12 @@
 // etcd's own robustness suite with our server: clients write, read and watch while something happens to
 // the members, and what they have seen must be possible. It needs Go.
 //
-//   npm run robustness                       etcd's known issues, then every failpoint
-//   npm run robustness -- Snap Issue15271    the runs whose names match one of these
-//   npm run robustness -- --except Snap      all other runs
-//   npm run robustness -- --versions         clusters with etcd 3.6, and downgrades to it and back
-//   npm run robustness -- --shipped          as `etcdx server`, with deploy/etcdx.yml and client threads
-//   npm run robustness -- --build-only       fills Go's caches
+//   npm run stress -- robustness                       etcd's known issues, then every failpoint
+//   npm run stress -- robustness Snap Issue15271    the runs whose names match one of these
+//   npm run stress -- robustness --except Snap      all other runs
+//   npm run stress -- robustness --versions         clusters with etcd 3.6, and downgrades to it and back
+//   npm run stress -- robustness --shipped          as `etcdx server`, with deploy/etcdx.yml and client threads
+//   npm run stress -- robustness --build-only       fills Go's caches
 //
 // One at a time: the suite has fixed ports, from 20000 on.
 

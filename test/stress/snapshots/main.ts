@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// npm run stress:snapshots -- [--snapshots 200] [--seed N] [--client-threads 0]
+// npm run stress -- snapshots [--snapshots 200] [--seed N] [--client-threads 0]
 
 import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";

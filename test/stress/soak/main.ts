@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// npm run stress:soak -- [--minutes 10] [--share 0.8] [--seed N] [--subject etcdx|etcd|"a command line"]
-// npm run stress:soak -- --space [--rate 500] [--minutes 10] [--seed N]
-// npm run stress:soak -- --ageing-from DIRECTORY [--minutes 10]
-// npm run stress:soak -- --leaks [--only PATTERN] [--client-thread] [--scale 1]
+// npm run stress -- soak [--minutes 10] [--share 0.8] [--seed N] [--subject etcdx|etcd|"a command line"]
+// npm run stress -- soak --space [--rate 500] [--minutes 10] [--seed N]
+// npm run stress -- soak --ageing-from DIRECTORY [--minutes 10]
+// npm run stress -- soak --leaks [--only PATTERN] [--client-thread] [--scale 1]
 
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";

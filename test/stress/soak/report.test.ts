@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag chaos
 
 import { describe, expect, test } from "vitest";
 import { judge } from "./report.ts";

@@ -3,12 +3,13 @@
 import { relative } from "node:path";
 import type { Reporter, TestCase, TestModule, Vitest } from "vitest/node";
 import { reportSkipped, SKIPPED_CODE } from "./skipped.ts";
+import { passes } from "./tags.ts";
 
 type ConsoleLog = Parameters<NonNullable<Reporter["onUserConsoleLog"]>>[0];
 
 /**
  * Lists at the end of a run the skipped tests with the reasons that their files gave. Fails a run whose
- * `-t` selects no test, as after a title has changed.
+ * title or tags select no test.
  */
 export class LeftOutReporter implements Reporter {
   /** By the file's task. */
@@ -28,21 +29,24 @@ export class LeftOutReporter implements Reporter {
   }
 
   onTestRunEnd(modules: readonly TestModule[], errors: readonly unknown[], outcome: string): void {
-    const { testNamePattern: pattern } = this.#vitest?.config ?? {};
-    // Selecting tests by name skips the others on purpose.
+    const { testNamePattern: pattern, tagsFilter = [] } = this.#vitest?.config ?? {};
+    // Selecting tests by name or by tag skips the others on purpose.
     const selected = (tests: Iterable<TestCase>) =>
-      [...tests].filter(({ fullName }) => pattern === undefined || fullName.match(pattern));
-    const chosen = modules.filter(
-      ({ children }) => pattern === undefined || selected(children.allTests()).length > 0,
-    );
-    if (pattern !== undefined && chosen.length === 0) {
-      console.error(`no test matches ${pattern}`);
+      [...tests].filter(
+        ({ fullName, tags }) =>
+          passes(tags, tagsFilter) && (pattern === undefined || fullName.match(pattern)),
+      );
+    const chosen = modules.filter(({ children }) => selected(children.allTests()).length > 0);
+    if (chosen.length === 0 && (pattern !== undefined || tagsFilter.length > 0)) {
+      console.error(`no test matches ${pattern ?? tagsFilter.join(" && ")}`);
       process.exitCode = 1;
     }
     const lines = chosen.flatMap((module) => {
       const count = selected(module.children.allTests("skipped")).length;
       // With a selection, a file's reason may concern other tests.
-      if (count === 0 && (pattern !== undefined || !this.#reasons.has(module.id))) return [];
+      const isPartial =
+        selected(module.children.allTests()).length < [...module.children.allTests()].length;
+      if (count === 0 && (isPartial || !this.#reasons.has(module.id))) return [];
       const reasons = [...(this.#reasons.get(module.id) ?? ["no reason given"])].join("; ");
       return [`${count || "some"} of ${relative(process.cwd(), module.moduleId)}: ${reasons}`];
     });

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { queryObjects } from "node:v8";
 import { expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Simulates a power failure before every single disk operation of a takeover: either etcd can
 // continue with its database or the store is complete, and the next start finishes the rest.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // A snapshot from the leader replaces the store between two slices of a read.
 

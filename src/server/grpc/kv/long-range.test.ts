@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { expect, onTestFinished, test } from "vitest";
 import { startMember } from "../../../../test/integration/flags/started-member.ts";

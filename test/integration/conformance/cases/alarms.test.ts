@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { afterEach, expect, test } from "vitest";
 import { AlarmType, MaintenanceService } from "../../../../src/api/gen/etcdserverpb.ts";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 //
 // Every call as every caller, compared with the answers of genuine etcd
 // (test/integration/conformance/auth-matrix).

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { AuthService, KVService } from "../../../../src/api/gen/etcdserverpb.ts";

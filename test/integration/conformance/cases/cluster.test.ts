@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 // The answers of each member in a healthy cluster of three.
 
 import { beforeEach, expect, test } from "vitest";

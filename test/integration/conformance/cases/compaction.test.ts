@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 // Members restored from snapshots with different data must detect that.
 
 import { execFileSync } from "node:child_process";

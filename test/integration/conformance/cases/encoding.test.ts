@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 // Requests in encodings that clients rarely send, but which every protobuf decoder must accept.
 
 import { expect, test } from "vitest";

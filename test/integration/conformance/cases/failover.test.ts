@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 // How clients see a cluster of three in which one member stops, stalls or is partitioned.
 
 import { beforeEach, expect, test } from "vitest";

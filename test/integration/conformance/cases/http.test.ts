@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { request } from "node:http";
 import { text } from "node:stream/consumers";

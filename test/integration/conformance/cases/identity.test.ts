@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 // The IDs that a new member computes for itself and its cluster.
 
 import { createHash } from "node:crypto";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 // Cases that need real time: leases with the minimum TTL of two seconds.
 
 import { setTimeout as delay } from "node:timers/promises";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 // How writes attach a key to a lease, move it to another one and detach it.
 
 import { beforeEach, expect, test } from "vitest";

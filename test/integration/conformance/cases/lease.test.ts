@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { beforeEach, describe, expect, test } from "vitest";
 import { grant, keysOfLease, leaseIds, revoke, revokeAll, timeToLive } from "../subjects/leases.ts";

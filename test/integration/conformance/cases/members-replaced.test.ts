@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 // Three members that are replaced one by one. The cases depend on their order.
 
 import { expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 // A cluster that grows from one member, including a learner. The cases depend on their order: each
 // uses the members that the previous one left.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 // Five members, of which some are partitioned or stopped. The cases depend on their order: the last
 // ones remove members.
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 // What one member of three can do without the others. The cases depend on their order: the last
 // ones restart the others.
 

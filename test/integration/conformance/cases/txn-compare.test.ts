@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { expect, test } from "vitest";
 import { type Compare, Compare_CompareTarget } from "../../../../src/api/gen/etcdserverpb.ts";

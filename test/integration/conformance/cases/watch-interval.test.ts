@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 // Cases that depend on a timer of the server, and therefore need real time.
 
 import { expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { type ClientHttp2Stream, connect } from "node:http2";
 import { expect, test } from "vitest";

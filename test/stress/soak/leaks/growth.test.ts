@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag chaos
 
 import { expect, test } from "vitest";
 import { type Figure, growthOf, leaksOf, MIB, type Usage } from "./growth.ts";

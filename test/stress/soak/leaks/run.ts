@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The command line and the table of `npm run stress:soak -- --leaks`; ../README.md describes the options.
+// The command line and the table of `npm run stress -- soak --leaks`; ../README.md describes the options.
 
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { spawnSync } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { describe, expect, test } from "vitest";
-import { orLeftOut } from "../../../test/support/harness/left-out.ts";
-import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { loadServerConfig } from "./load.ts";
+import { loadServerConfig } from "../../../src/server/config/load.ts";
+import { orLeftOut } from "../../support/harness/left-out.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
 
 /** A configuration that etcd 3.7.4 refuses: what is given, the exit code and the reason. */
 interface RefusalCase {
@@ -313,7 +314,7 @@ const refusalCases: readonly RefusalCase[] = [
   file(".inf: .inf\n", "error converting YAML to JSON: json: unsupported value: +Inf"),
 ];
 
-const reference = resolve(import.meta.dirname, "../../../test/interop/bin/etcd");
+const reference = resolve(import.meta.dirname, "../../interop/bin/etcd");
 
 /** The reason: from the log line about it, or the first line on standard error. */
 function findReason(stderr: string): string {

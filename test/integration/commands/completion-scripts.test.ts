@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import { spawnSync } from "node:child_process";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { orLeftOut } from "../../../test/support/harness/left-out.ts";
-import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { completionScripts } from "./completion-scripts.ts";
+import { completionScripts } from "../../../src/cli/completion/completion-scripts.ts";
+import { orLeftOut } from "../../support/harness/left-out.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
 
 const program = join(import.meta.dirname, "../../../bin/etcdctl");
 

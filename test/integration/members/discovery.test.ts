@@ -1,17 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
+// @module-tag slow
 
 import type { LookupOptions } from "node:dns";
 import dns from "node:dns/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { GrpcClient } from "../../../../test/support/harness/grpc-client.ts";
-import { etcdxCommand } from "../../../../test/support/harness/server-command.ts";
-import { ServerProcess } from "../../../../test/support/harness/server-process.ts";
-import { KVService } from "../../../api/gen/etcdserverpb.ts";
-import { silentLogger } from "../../../base/contracts/logger.ts";
-import { type MemberUrl, parseMemberUrls } from "../../config/index.ts";
-import { dnsMembers, type NameService } from "./dns-members.ts";
-import { registryMembers } from "./registry.ts";
+import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
+import { silentLogger } from "../../../src/base/contracts/logger.ts";
+import {
+  dnsMembers,
+  type NameService,
+} from "../../../src/server/bootstrap/discovery/dns-members.ts";
+import { registryMembers } from "../../../src/server/bootstrap/discovery/registry.ts";
+import { type MemberUrl, parseMemberUrls } from "../../../src/server/config/index.ts";
+import { GrpcClient } from "../../support/harness/grpc-client.ts";
+import { etcdxCommand } from "../../support/harness/server-command.ts";
+import { ServerProcess } from "../../support/harness/server-process.ts";
 
 function urls(...texts: readonly string[]): readonly MemberUrl[] {
   const parsed = parseMemberUrls(texts);
