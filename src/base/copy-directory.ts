@@ -13,25 +13,21 @@ export function copyDirectory(disk: Disk, from: string, to: string, names: RegEx
 }
 
 function copyFile(disk: Disk, from: string, to: string): void {
-  const source = disk.open(from, "read");
+  using source = disk.open(from, "read");
+  const target = disk.open(to, "create-exclusive", FILE_MODE);
   try {
-    const target = disk.open(to, "create-exclusive", FILE_MODE);
-    try {
-      const size = source.size();
-      target.truncate(size);
-      const slice = Buffer.allocUnsafeSlow(Math.min(SLICE_BYTES, size));
-      for (let position = 0; position < size; position += slice.length) {
-        const count = source.readInto(slice, position);
-        if (count === 0) break;
-        const part = slice.subarray(0, count);
-        if (!isZero(part)) target.write(part, position);
-      }
-      target.datasyncNow();
-    } finally {
-      target.close();
+    const size = source.size();
+    target.truncate(size);
+    const slice = Buffer.allocUnsafeSlow(Math.min(SLICE_BYTES, size));
+    for (let position = 0; position < size; position += slice.length) {
+      const count = source.readInto(slice, position);
+      if (count === 0) break;
+      const part = slice.subarray(0, count);
+      if (!isZero(part)) target.write(part, position);
     }
+    target.datasyncNow();
   } finally {
-    source.close();
+    target.close();
   }
 }
 

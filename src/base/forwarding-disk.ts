@@ -90,4 +90,8 @@ export class ForwardingFile implements DiskFile {
   close(): void {
     this.file.close();
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }

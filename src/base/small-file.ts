@@ -8,12 +8,8 @@ const BYTES_MAX = 64 * 1024;
 
 /** The text of a marker or record file, up to `BYTES_MAX`. */
 export function readSmallFile(disk: Disk, path: string): string {
-  const file = disk.open(path, "read");
-  try {
-    return new TextDecoder().decode(file.read(0, Math.min(file.size(), BYTES_MAX)));
-  } finally {
-    file.close();
-  }
+  using file = disk.open(path, "read");
+  return new TextDecoder().decode(file.read(0, Math.min(file.size(), BYTES_MAX)));
 }
 
 /** Replaces the file atomically; durable when this returns. */

@@ -220,13 +220,9 @@ async function sourceOf(disk: Disk, snapshot: string, request: RestoreRequest) {
   }
   refuseReplacedDatabase(disk, snapshot, request.snapshot);
   if (request.identities !== undefined && needsCopy(disk, snapshot)) return copied;
-  const file = disk.open(snapshot, "read");
-  try {
-    rejectEncoded(file, request.snapshot);
-    return isEncryptedFile(file) ? copied : plain;
-  } finally {
-    file.close();
-  }
+  using file = disk.open(snapshot, "read");
+  rejectEncoded(file, request.snapshot);
+  return isEncryptedFile(file) ? copied : plain;
 }
 
 /** Procedures for etcd name `member/snap/db`, which a member of etcdx does not have. */

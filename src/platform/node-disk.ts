@@ -233,6 +233,10 @@ class NodeFile implements DiskFile {
     if (this.#inFlight === 0) this.#release();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #release(): void {
     this.#thread.leave(this);
     attempt("close", this.path, () => fs.closeSync(this.#descriptor));

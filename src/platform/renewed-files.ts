@@ -28,9 +28,7 @@ const readers = new Map<string, FileReader>();
 
 function readerOf(paths: readonly string[]): FileReader {
   const key = [...new Set(paths.map((path) => dirname(path)))].sort().join();
-  const reader = readers.get(key) ?? createFileReader(READ_MS_MAX);
-  readers.set(key, reader);
-  return reader;
+  return readers.getOrInsertComputed(key, () => createFileReader(READ_MS_MAX));
 }
 
 /**
@@ -58,9 +56,7 @@ export class RenewedFiles<Content> {
     this.#versions = fileVersions(paths);
     this.#pollsHere = paths.every(isOnProgramVolume);
     this.#content = parse((path) => {
-      const bytes = this.#initial.get(path) ?? readFileSync(path);
-      this.#initial.set(path, bytes);
-      return bytes;
+      return this.#initial.getOrInsertComputed(path, () => readFileSync(path));
     });
     if (paths.length > 0) pollWhileInUse(new WeakRef(this));
   }

@@ -107,8 +107,7 @@ async function request<T>(verb: string, url: string, send: Send<T>, limits = SIN
   let isCreated = false;
   let secrets: readonly (string | undefined)[] = [];
   try {
-    const created = clients.get(limits) ?? createClient(limits);
-    clients.set(limits, created);
+    const created = clients.getOrInsertComputed(limits, () => createClient(limits));
     const client = await created;
     isCreated = true;
     const { accessKeyId, secretAccessKey, sessionToken } = await client.config.credentials();

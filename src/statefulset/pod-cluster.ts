@@ -107,9 +107,10 @@ export class PodCluster {
   }
 
   #client(ordinal: number): Client {
-    const client = this.#clients.get(ordinal) ?? new Client(this.#clientOptions(ordinal));
-    this.#clients.set(ordinal, client);
-    return client;
+    return this.#clients.getOrInsertComputed(
+      ordinal,
+      () => new Client(this.#clientOptions(ordinal)),
+    );
   }
 
   #clientOptions(ordinal: number): ClientOptions {

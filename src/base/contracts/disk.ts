@@ -74,6 +74,8 @@ export interface DiskFile {
   lock?(): void;
   /** Takes effect once the operations in flight have settled; later calls are an error. */
   close(): void;
+  /** Closes the file at the end of a `using` block. */
+  [Symbol.dispose](): void;
 }
 
 export type OpenMode = "read" | "write" | "create" | "create-exclusive";

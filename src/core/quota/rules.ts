@@ -39,10 +39,6 @@ export function keepsReserve({ reserve, isEnforced }: QuotaRules): boolean {
 }
 
 export function isExempt(rules: QuotaRules, key: Uint8Array): boolean {
-  let set = exemptSets.get(rules);
-  if (set === undefined) {
-    set = new PatternSet(rules.exempt);
-    exemptSets.set(rules, set);
-  }
+  const set = exemptSets.getOrInsertComputed(rules, () => new PatternSet(rules.exempt));
   return set.match(key) !== undefined;
 }

@@ -73,8 +73,9 @@ function treeOf(steps: readonly Step[]): Node {
     let parent = root;
     for (const name of names) {
       const parentPath = parent === root ? "" : parent.path;
-      const child = parent.children.get(name) ?? directory(`${parentPath}/${name}`, index);
-      parent.children.set(name, child);
+      const child = parent.children.getOrInsertComputed(name, () =>
+        directory(`${parentPath}/${name}`, index),
+      );
       parent = child;
     }
     parent.children.set(last, { path, index, value, children: new Map() });

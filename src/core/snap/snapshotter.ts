@@ -85,12 +85,8 @@ export class Snapshotter {
   /** Reads one file and changes nothing. Throws a `SnapError` if it is corrupt. */
   read(name: string): Snapshot {
     const path = `${this.#directory}/${name}`;
-    const file = this.#disk.open(path, "read");
-    try {
-      return decodeSnapFile(file.read(0, file.size()), path);
-    } finally {
-      file.close();
-    }
+    using file = this.#disk.open(path, "read");
+    return decodeSnapFile(file.read(0, file.size()), path);
   }
 
   /** The path for the database that came with the snapshot at `index`. */

@@ -189,14 +189,10 @@ export function* runEntries(disk: Disk, run: LogRun, from: number, to: number): 
 
 /** Each record of a segment, with the offset of the next. */
 function* records(disk: Disk, path: string, isLast: boolean): Generator<[RecordCursor, number]> {
-  const file = disk.open(path, "read");
-  try {
-    const decoder = new SegmentDecoder(file, { crc: 0, isLast });
-    for (let record = decoder.next(); record !== undefined; record = decoder.next()) {
-      yield [record, decoder.offset];
-    }
-  } finally {
-    file.close();
+  using file = disk.open(path, "read");
+  const decoder = new SegmentDecoder(file, { crc: 0, isLast });
+  for (let record = decoder.next(); record !== undefined; record = decoder.next()) {
+    yield [record, decoder.offset];
   }
 }
 

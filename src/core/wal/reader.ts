@@ -36,17 +36,13 @@ export function readSegments(
   let offset = 0;
   for (const [at, segment] of segments.entries()) {
     const path = `${directory}/${segment.name}`;
-    const file = disk.open(path, "read");
-    try {
-      const isLast = endsLog && at === segments.length - 1;
-      const decoder = new SegmentDecoder(file, { crc, isLast });
-      for (let record = decoder.next(); record !== undefined; record = decoder.next()) {
-        take(record, path);
-      }
-      ({ crc, offset } = decoder);
-    } finally {
-      file.close();
+    using file = disk.open(path, "read");
+    const isLast = endsLog && at === segments.length - 1;
+    const decoder = new SegmentDecoder(file, { crc, isLast });
+    for (let record = decoder.next(); record !== undefined; record = decoder.next()) {
+      take(record, path);
     }
+    ({ crc, offset } = decoder);
   }
   return { segments, offset, crc };
 }

@@ -80,22 +80,18 @@ export class WalTail {
     const { sequence, name } = current;
     const isLast = current === files.at(-1);
     if (this.#position?.sequence !== sequence) this.#skipTo(sequence);
-    const file = this.#disk.open(`${this.#directory}/${name}`, "read");
-    try {
-      const decoder = new SegmentDecoder(file, { crc: 0, ...this.#position, isLast });
-      const outcome = this.#decode(decoder, wantsMore);
-      const { crc, offset } = decoder;
-      this.#position = { sequence, crc, offset };
-      if (outcome === "enough") return false;
-      // In the last file, an invalid record is usually one that is being written.
-      if (isLast && outcome === "end") this.#commit(appliedIndex);
-      if (isLast) return false;
-      if (outcome === "end") this.#position = { sequence: sequence + 1, crc, offset: 0 };
-      else this.#skipTo(sequence + 1);
-      return true;
-    } finally {
-      file.close();
-    }
+    using file = this.#disk.open(`${this.#directory}/${name}`, "read");
+    const decoder = new SegmentDecoder(file, { crc: 0, ...this.#position, isLast });
+    const outcome = this.#decode(decoder, wantsMore);
+    const { crc, offset } = decoder;
+    this.#position = { sequence, crc, offset };
+    if (outcome === "enough") return false;
+    // In the last file, an invalid record is usually one that is being written.
+    if (isLast && outcome === "end") this.#commit(appliedIndex);
+    if (isLast) return false;
+    if (outcome === "end") this.#position = { sequence: sequence + 1, crc, offset: 0 };
+    else this.#skipTo(sequence + 1);
+    return true;
   }
 
   /** The unread records may have replaced the uncommitted entries. */

@@ -32,27 +32,23 @@ export function visitSegment(
   options: { readonly crc: number; readonly isLast: boolean },
   take: (record: RecordCursor, number: number) => void,
 ): SegmentVisit {
-  const file = disk.open(path, "read");
-  try {
-    const decoder = new SegmentDecoder(file, options);
-    let records = 0;
-    let corruption: WalError | undefined;
-    for (;;) {
-      const record = nextOrCorruption(decoder);
-      if (record instanceof WalError) corruption = record;
-      if (record === undefined || record instanceof WalError) break;
-      take(record, ++records);
-    }
-    const { crc, offset } = decoder;
-    const sizeBytes = file.size();
-    const strayOffset =
-      corruption === undefined
-        ? findNonZero((at) => file.read(at, WINDOW_BYTES), offset, sizeBytes)
-        : undefined;
-    return { records, offset, crc, sizeBytes, corruption, strayOffset };
-  } finally {
-    file.close();
+  using file = disk.open(path, "read");
+  const decoder = new SegmentDecoder(file, options);
+  let records = 0;
+  let corruption: WalError | undefined;
+  for (;;) {
+    const record = nextOrCorruption(decoder);
+    if (record instanceof WalError) corruption = record;
+    if (record === undefined || record instanceof WalError) break;
+    take(record, ++records);
   }
+  const { crc, offset } = decoder;
+  const sizeBytes = file.size();
+  const strayOffset =
+    corruption === undefined
+      ? findNonZero((at) => file.read(at, WINDOW_BYTES), offset, sizeBytes)
+      : undefined;
+  return { records, offset, crc, sizeBytes, corruption, strayOffset };
 }
 
 function nextOrCorruption(decoder: SegmentDecoder): RecordCursor | WalError | undefined {

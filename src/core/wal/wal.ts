@@ -502,20 +502,16 @@ function* scrubWal(disk: Disk, directory: string, firstSequence: number): Genera
   let crc = 0;
   for (const { sequence, name } of listSegments(disk, directory)) {
     if (sequence < firstSequence || sequence > synced.sequence) continue;
-    const file = disk.open(`${directory}/${name}`, "read");
-    try {
-      const decoder = new SegmentDecoder(file, { crc, isLast: false });
-      const isLast = sequence === synced.sequence;
-      const end = isLast ? synced.offset : Number.POSITIVE_INFINITY;
-      for (let stepStart = 0; decoder.offset < end && decoder.next() !== undefined;) {
-        if (decoder.offset - stepStart < STEP_BYTES) continue;
-        stepStart = decoder.offset;
-        yield;
-      }
-      if (isLast && decoder.offset < end) throw lostRecordsError(file.path, decoder.offset, synced);
-      crc = decoder.crc;
-    } finally {
-      file.close();
+    using file = disk.open(`${directory}/${name}`, "read");
+    const decoder = new SegmentDecoder(file, { crc, isLast: false });
+    const isLast = sequence === synced.sequence;
+    const end = isLast ? synced.offset : Number.POSITIVE_INFINITY;
+    for (let stepStart = 0; decoder.offset < end && decoder.next() !== undefined;) {
+      if (decoder.offset - stepStart < STEP_BYTES) continue;
+      stepStart = decoder.offset;
+      yield;
     }
+    if (isLast && decoder.offset < end) throw lostRecordsError(file.path, decoder.offset, synced);
+    crc = decoder.crc;
   }
 }

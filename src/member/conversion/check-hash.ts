@@ -13,20 +13,16 @@ export const MISSING_HASH = "snapshot missing hash but --skip-hash-check=false";
  * ends early, without a result, when it is aborted.
  */
 export async function checkHash(disk: Disk, snapshot: string, signal: AbortSignal): Promise<void> {
-  const file = disk.open(snapshot, "read");
-  try {
-    const steps = verifyingSteps(file, createSha256);
-    for (;;) {
-      const step = steps.next();
-      if (step.done === true) {
-        if (step.value.kind !== "good") checkOutcome(step.value);
-        return;
-      }
-      await nextTurn();
-      if (signal.aborted) return;
+  using file = disk.open(snapshot, "read");
+  const steps = verifyingSteps(file, createSha256);
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) {
+      if (step.value.kind !== "good") checkOutcome(step.value);
+      return;
     }
-  } finally {
-    file.close();
+    await nextTurn();
+    if (signal.aborted) return;
   }
 }
 

@@ -26,25 +26,21 @@ export interface ImportJob {
 
 async function importStore({ database, directory, sent }: ImportJob): Promise<Snapshot> {
   const disk = new NodeDisk();
-  const file = disk.open(database, "read");
-  try {
-    const reader = new BoltReader(file);
-    const snapshot = databaseSnapshot(reader, sent);
-    const { index, term, confState } = snapshot.metadata;
-    const withMembership = hasMembership(reader);
-    disk.makeDirectory(directory, DIRECTORY_MODE);
-    // After a restart of etcd, the database's own row can be of an earlier entry.
-    const puts = [{ key: META_KEYS.confState, value: encodeConfState(confState) }];
-    const edits = new Map(snapshot === sent.snapshot ? [] : [["meta", { puts }]]);
-    const options = { boundary: { consistentIndex: index, term }, withMembership, edits };
-    const outside = { clock: systemClock, logger: silentLogger };
-    await importRows(disk, directory, reader, options, outside);
-    if (!withMembership) await addMembership(directory, snapshot.data);
-    disk.syncDirectory(directory);
-    return snapshot;
-  } finally {
-    file.close();
-  }
+  using file = disk.open(database, "read");
+  const reader = new BoltReader(file);
+  const snapshot = databaseSnapshot(reader, sent);
+  const { index, term, confState } = snapshot.metadata;
+  const withMembership = hasMembership(reader);
+  disk.makeDirectory(directory, DIRECTORY_MODE);
+  // After a restart of etcd, the database's own row can be of an earlier entry.
+  const puts = [{ key: META_KEYS.confState, value: encodeConfState(confState) }];
+  const edits = new Map(snapshot === sent.snapshot ? [] : [["meta", { puts }]]);
+  const options = { boundary: { consistentIndex: index, term }, withMembership, edits };
+  const outside = { clock: systemClock, logger: silentLogger };
+  await importRows(disk, directory, reader, options, outside);
+  if (!withMembership) await addMembership(directory, snapshot.data);
+  disk.syncDirectory(directory);
+  return snapshot;
 }
 
 /** Members of 3.5 store the membership only outside the database. */

@@ -63,17 +63,13 @@ export function buildDefragmented(
   { from, to }: DefragmentJob,
   report: ReportProgress,
 ): void {
-  const source = disk.open(from, "read");
+  using source = disk.open(from, "read");
+  const reader = new BoltReader(new CountedSource(source, 1, report));
+  const target = disk.open(to, "create", FILE_MODE);
   try {
-    const reader = new BoltReader(new CountedSource(source, 1, report));
-    const target = disk.open(to, "create", FILE_MODE);
-    try {
-      const { pageBytes } = reader.meta;
-      writeDatabase(target, (writer) => copyDatabase(reader, writer), { pageBytes });
-    } finally {
-      target.close();
-    }
+    const { pageBytes } = reader.meta;
+    writeDatabase(target, (writer) => copyDatabase(reader, writer), { pageBytes });
   } finally {
-    source.close();
+    target.close();
   }
 }

@@ -42,12 +42,8 @@ async function importDatabase(
   { path, index, term }: FoundStore,
   directory: string,
 ): Promise<void> {
-  const file = disk.open(path, "read");
-  try {
-    const rows = { boundary: { consistentIndex: index, term }, withMembership: true };
-    const outside = { clock: systemClock, logger: silentLogger };
-    await importRows(disk, directory, new BoltReader(file), rows, outside);
-  } finally {
-    file.close();
-  }
+  using file = disk.open(path, "read");
+  const rows = { boundary: { consistentIndex: index, term }, withMembership: true };
+  const outside = { clock: systemClock, logger: silentLogger };
+  await importRows(disk, directory, new BoltReader(file), rows, outside);
 }

@@ -29,14 +29,10 @@ export function storeAt(disk: Disk, path: string): string | undefined {
   if (disk.stat(file)?.isDirectory !== false) return undefined;
   // Its first page may be corrupt.
   if (isDirectory && disk.stat(file)?.size) return file;
-  const opened = disk.open(file, "read");
-  try {
-    const magic = Buffer.from(opened.read(META_MAGIC, 4));
-    const isStore = magic.length === 4 && magic.readUInt32LE() === LMDB_MAGIC;
-    return isStore ? file : undefined;
-  } finally {
-    opened.close();
-  }
+  using opened = disk.open(file, "read");
+  const magic = Buffer.from(opened.read(META_MAGIC, 4));
+  const isStore = magic.length === 4 && magic.readUInt32LE() === LMDB_MAGIC;
+  return isStore ? file : undefined;
 }
 
 /** Refuses the store of a running member: concurrent reads could be inconsistent. */
@@ -54,33 +50,29 @@ export function writeStoreDatabase(
   storageVersion: StorageVersion,
 ): number {
   requireSoundStore(disk, store);
-  const source = disk.open(store, "read");
+  using source = disk.open(store, "read");
+  const rows = readStore(source);
+  const view = {
+    // The file cannot seek. The first scan of a table visits all its rows, so none remain for the next.
+    scan: (table: string, from: Uint8Array, _to: Uint8Array | undefined, visit: VisitRow) => {
+      if (from.length > 0) return;
+      rows.each(table, (key, row) => void visit(key, 0, key.length, row, 0, row.length));
+    },
+  };
+  const edits = versionEdits(
+    {
+      storage: rows.get("meta", META_KEYS.storageVersion),
+      cluster: rows.get("cluster", CLUSTER_KEYS.version),
+    },
+    storageVersion,
+  );
+  const file = disk.open(target, "create-exclusive", FILE_MODE);
   try {
-    const rows = readStore(source);
-    const view = {
-      // The file cannot seek. The first scan of a table visits all its rows, so none remain for the next.
-      scan: (table: string, from: Uint8Array, _to: Uint8Array | undefined, visit: VisitRow) => {
-        if (from.length > 0) return;
-        rows.each(table, (key, row) => void visit(key, 0, key.length, row, 0, row.length));
-      },
-    };
-    const edits = versionEdits(
-      {
-        storage: rows.get("meta", META_KEYS.storageVersion),
-        cluster: rows.get("cluster", CLUSTER_KEYS.version),
-      },
-      storageVersion,
-    );
-    const file = disk.open(target, "create-exclusive", FILE_MODE);
-    try {
-      writeDatabase(file, (writer) => exportRows(view, writer, edits));
-    } finally {
-      file.close();
-    }
-    return bigEndian(rows.get("meta", META_KEYS.consistentIndex)) ?? 0;
+    writeDatabase(file, (writer) => exportRows(view, writer, edits));
   } finally {
-    source.close();
+    file.close();
   }
+  return bigEndian(rows.get("meta", META_KEYS.consistentIndex)) ?? 0;
 }
 
 type VisitRow = (
@@ -95,15 +87,11 @@ type VisitRow = (
 /** The members according to the store. */
 export function membersIn(disk: Disk, store: string): readonly Member[] {
   requireSoundStore(disk, store);
-  const source = disk.open(store, "read");
-  try {
-    const members: Member[] = [];
-    readStore(source).each("members", (_key, value) => {
-      members.push(decodeMember(new TextDecoder().decode(value)));
-      return undefined;
-    });
-    return members;
-  } finally {
-    source.close();
-  }
+  using source = disk.open(store, "read");
+  const members: Member[] = [];
+  readStore(source).each("members", (_key, value) => {
+    members.push(decodeMember(new TextDecoder().decode(value)));
+    return undefined;
+  });
+  return members;
 }

@@ -75,12 +75,8 @@ export async function withStoreFile(
   use: (store: StoreRows) => Promise<void>,
 ): Promise<void> {
   try {
-    const file = disk.open(path, "read");
-    try {
-      await (isOwnStore(path) ? useLmdb : useBolt)(file, findings, depth, use);
-    } finally {
-      file.close();
-    }
+    using file = disk.open(path, "read");
+    await (isOwnStore(path) ? useLmdb : useBolt)(file, findings, depth, use);
   } catch (error) {
     reportUnreadable(error, findings);
   }
@@ -94,12 +90,8 @@ export function withSalvageReader<T>(
   options?: { readonly correctsBits: boolean },
 ): T | undefined {
   return unlessUnreadable(() => {
-    const file = disk.open(path, "read");
-    try {
-      return use(new SalvageReader(file, { ...options, parses }));
-    } finally {
-      file.close();
-    }
+    using file = disk.open(path, "read");
+    return use(new SalvageReader(file, { ...options, parses }));
   });
 }
 

@@ -45,14 +45,10 @@ export function readRecord(disk: Disk, directory: string, name: string): BackupR
   const record = uncheckedRecord(disk, directory, name);
   if (record === undefined) return undefined;
   try {
-    const file = disk.open(join(directory, name), "read");
-    try {
-      if (file.size() !== record.bytes) return undefined;
-      // The name of an encrypted backup already identifies its state.
-      return isEncrypted(name) || storedHash(file) === record.sha256 ? record : undefined;
-    } finally {
-      file.close();
-    }
+    using file = disk.open(join(directory, name), "read");
+    if (file.size() !== record.bytes) return undefined;
+    // The name of an encrypted backup already identifies its state.
+    return isEncrypted(name) || storedHash(file) === record.sha256 ? record : undefined;
   } catch {
     // Without a record a file is never deleted, which is the safe side.
     return undefined;
@@ -135,10 +131,6 @@ export function uploadName(disk: Disk, directory: string, backup: RecordedBackup
   if (positionInName(name) !== undefined) return name;
   if (term !== undefined && index !== undefined)
     return backupNameWith({ timeline, term, index, revision }, unixMs);
-  const file = disk.open(join(directory, name), "read");
-  try {
-    return backupNameWith({ timeline, ...databasePosition(new BoltReader(file)) }, unixMs);
-  } finally {
-    file.close();
-  }
+  using file = disk.open(join(directory, name), "read");
+  return backupNameWith({ timeline, ...databasePosition(new BoltReader(file)) }, unixMs);
 }

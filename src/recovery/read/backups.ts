@@ -61,17 +61,13 @@ export function describeBackup(disk: Disk, path: string): BackupInfo {
     return { ...known, bytes, revision, sha256: known.record?.sha256 ?? "" };
   }
   try {
-    const file = disk.open(resolve(path), "read");
-    try {
-      return {
-        ...known,
-        bytes: file.size(),
-        sha256: storedHash(file),
-        revision: snapshotRevision(file),
-      };
-    } finally {
-      file.close();
-    }
+    using file = disk.open(resolve(path), "read");
+    return {
+      ...known,
+      bytes: file.size(),
+      sha256: storedHash(file),
+      revision: snapshotRevision(file),
+    };
   } catch {
     // One bad file must not hide the others; restoring it names the cause.
     return {

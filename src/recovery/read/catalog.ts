@@ -179,12 +179,8 @@ function directoryListing(disk: Disk, directory: string): Listing {
     readText: async (path) => readSmallFile(disk, path),
     paths: folders.flatMap((folder) => disk.list(folder).map((name) => resolve(folder, name))),
     inspect: async ({ path }, read) => {
-      const file = disk.open(resolve(path), "read");
-      try {
-        return read(file);
-      } finally {
-        file.close();
-      }
+      using file = disk.open(resolve(path), "read");
+      return read(file);
     },
   };
 }

@@ -18,12 +18,8 @@ const BOLT_MAGIC = { offset: 16, bytes: Buffer.from("edda0ced", "hex") };
 /** The bytes of a file, or of an object in a bucket. */
 async function* storedBytes(disk: Disk, path: string): AsyncGenerator<Uint8Array> {
   if (isBucketUrl(path)) return yield* (await import("./bucket-listing.ts")).objectBytes(path);
-  const file = disk.open(resolve(path), "read");
-  try {
-    yield* chunksOf(file);
-  } finally {
-    file.close();
-  }
+  using file = disk.open(resolve(path), "read");
+  yield* chunksOf(file);
 }
 
 /** The bytes of a file or an object, decrypted if it is encrypted. */
@@ -60,12 +56,8 @@ export async function* plainBytes(
 /** Whether `plainFile` has anything to do. */
 export function needsCopy(disk: Disk, path: string): boolean {
   if (isBucketUrl(path)) return true;
-  const file = disk.open(resolve(path), "read");
-  try {
-    return isEncryptedFile(file) || readableCompression(file) !== undefined;
-  } finally {
-    file.close();
-  }
+  using file = disk.open(resolve(path), "read");
+  return isEncryptedFile(file) || readableCompression(file) !== undefined;
 }
 
 function readableCompression(file: DiskFile) {

@@ -54,9 +54,7 @@ export class SegmentCache {
   }
 
   #start(file: SegmentFile): Promise<SegmentBody | string> {
-    const body = this.#bodies.get(file) ?? this.#decode(file);
-    this.#bodies.set(file, body);
-    return body;
+    return this.#bodies.getOrInsertComputed(file, () => this.#decode(file));
   }
 
   async #decode({ path }: SegmentFile): Promise<SegmentBody | string> {

@@ -36,8 +36,7 @@ export function largeLeaseProblem(database: BoltReader, bytesMax: number): strin
   for (let found = rows.last(); found; found = rows.previous()) {
     const { key, lease } = new KvView(rows.bytes, rows.valueStart, rows.end);
     if (seen.set(key, 0, key.length, 1) !== 0 || lease === 0n) continue;
-    const size = sizes.get(lease) ?? { keys: 0, keyBytes: 0 };
-    sizes.set(lease, size);
+    const size = sizes.getOrInsertComputed(lease, () => ({ keys: 0, keyBytes: 0 }));
     size.keys++;
     size.keyBytes += key.length;
   }

@@ -98,11 +98,7 @@ export class RecentCalls {
 
   readonly observe = (info: CallInfo): CallObserver => {
     const name = `grpc.Recv.${info.path.slice(1, info.path.lastIndexOf("/"))}`;
-    let family = this.families.get(name);
-    if (family === undefined) {
-      family = new CallFamily();
-      this.families.set(name, family);
-    }
+    const family = this.families.getOrInsertComputed(name, () => new CallFamily());
     const { end } = family;
     const call = new RecentCall(info, this.#clock, end.bind(family));
     family.begin(call);

@@ -45,8 +45,7 @@ export class RecentEvents {
 
   #remember(level: LogLevel, caller: string, message: string, fields: LogFields = {}): void {
     const [name = ""] = caller.split("/");
-    const events = this.families.get(name) ?? [];
-    this.families.set(name, events);
+    const events = this.families.getOrInsert(name, []);
     if (events.length === LINES_MAX) events.shift();
     const line = encodeConsole({ time: "", level, caller, message, fields });
     events.push({

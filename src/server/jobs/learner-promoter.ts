@@ -72,8 +72,7 @@ export class LearnerPromoter {
   async #follow(member: Member, nowMs: number): Promise<void> {
     const { view, promote, logger } = this.#options;
     const { id, peerUrls } = member;
-    const sinceMs = this.#knownSinceMs.get(id) ?? nowMs;
-    this.#knownSinceMs.set(id, sinceMs);
+    const sinceMs = this.#knownSinceMs.getOrInsert(id, nowMs);
     const seen = view(id);
     const isEarly = seen.log === undefined && nowMs - sinceMs < PAUSE_MS;
     if (!isDueForPromotion(member, seen) || isEarly || nowMs < this.#pausedUntilMs) return;

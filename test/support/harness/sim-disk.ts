@@ -465,4 +465,8 @@ class SimFile implements DiskFile {
     if (!this.#isDead) this.#use(false);
     this.#isClosed = true;
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }

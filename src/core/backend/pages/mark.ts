@@ -99,12 +99,8 @@ export function markedState(file: StoreBytes): Meta {
 }
 
 function readingOnly<T>(disk: Disk, path: string, use: (file: DiskFile) => T): T {
-  const file = disk.open(path, "read");
-  try {
-    return use(file);
-  } finally {
-    file.close();
-  }
+  using file = disk.open(path, "read");
+  return use(file);
 }
 
 function newestWhole(file: StoreBytes, states: readonly Meta[]): Meta {
