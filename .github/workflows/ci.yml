@@ -15,12 +15,18 @@ permissions:
 jobs:
   gate:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 60 }}
+    # The setup, and an hour for the gate or a group.
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        # The empty name runs the gate. The nightly run adds the groups.
+        group: ${{ fromJSON(github.event_name == 'schedule' && '["", "store", "consensus", "chaos", "recovery", "kubernetes", "clients", "operations", "monitoring", "leaks", "release"]' || '[""]') }}
     concurrency:
-      group: gate-${{ github.event_name }}-${{ github.ref }}
+      group: gate-${{ matrix.group }}-${{ github.event_name }}-${{ github.ref }}
       cancel-in-progress: ${{ github.event_name == 'pull_request' }}
     steps:
-      # With the history: --all builds the last release from it.
+      # With the history: the groups build the last release from it.
       - uses: actions/checkout@v4
         with: { fetch-depth: 0 }
       # Only for npm: `npm ci` installs the Node that the project runs on.
@@ -36,7 +42,7 @@ jobs:
           sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
           sudo git config --system --add safe.directory '*'
       # Without root, the Kubernetes node and the disk and network faults would be skipped.
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run ${{ matrix.group }}
 
   # Too long for every change, or different in every run. A failure prints its seed.
   nightly:
@@ -53,6 +59,9 @@ jobs:
           - npm run stress -- chaos --shipped --minutes 20
           - npm run stress -- sim-mutants
           - npm run interop:build -- --older && npm run stress -- flag-mutants
+          - npm run stress -- robustness
+          - npm run stress -- snapshots --snapshots 100 && npm run stress -- snapshots --snapshots 100 --client-threads 2
+          - .ci/run packages etcd && ENCODINGS_REQUESTS=100000 ODD_VALUES_REQUESTS=50000 npx vitest run encodings.test odd-values.test
           - npm audit --audit-level=high
     steps:
       - uses: actions/checkout@v4

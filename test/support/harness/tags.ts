@@ -4,7 +4,7 @@
 // form of Vitest's module tags. A test without a tag runs in `npm test`. A single test can have the
 // option `tags`: `slow` takes it out of `npm test`, and `thorough` takes it from its group into the gate.
 
-/** The groups of `.ci/run`, which run what the gate leaves out. */
+/** The groups of `.ci/run` that have test files. They run what the gate leaves out. */
 export const GROUPS: readonly string[] = [
   "store",
   "consensus",
