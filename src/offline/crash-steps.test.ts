@@ -17,7 +17,7 @@ import { databaseStatus } from "../core/etcd-db/index.ts";
 import { lastValidSnapshot } from "../core/wal/index.ts";
 import { dataPaths } from "../member/index.ts";
 import type { buildInWorker } from "./build/build-in-worker.ts";
-import { buildDefragmented } from "./build/build-thread.ts";
+import { buildDefragmented } from "./build/defragment-build.ts";
 import { buildRestored, type DirectoryFormat } from "./build/restore-build.ts";
 import { defragmentMember } from "./defragment.ts";
 import { checkTargets, type RestoreRequest, restoredMembers, restoreSnapshot } from "./restore.ts";

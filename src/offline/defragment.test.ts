@@ -18,7 +18,7 @@ import { openLmdbBackend } from "../core/backend/index.ts";
 import { describeFailure } from "../member/conversion/describe-failure.ts";
 import { StoppedError } from "../member/conversion/work-thread.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
-import { buildDefragmented } from "./build/build-thread.ts";
+import { buildDefragmented } from "./build/defragment-build.ts";
 import { type DefragmentHooks, defragmentMember } from "./defragment.ts";
 
 const ROWS = 20_000;

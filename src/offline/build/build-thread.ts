@@ -2,19 +2,15 @@
 //
 // The thread that builds a data directory or a snapshot file.
 
-import type { Disk } from "../../base/contracts/disk.ts";
-import { FILE_MODE } from "../../base/file-modes.ts";
-import { BoltReader } from "../../core/bolt/index.ts";
-import { copyDatabase, writeDatabase } from "../../core/etcd-db/index.ts";
 import {
   type Outcome,
   outcomeOf,
   type Spelling,
 } from "../../member/conversion/describe-failure.ts";
 import type { ReportProgress } from "../../member/conversion/progress.ts";
-import { CountedSource } from "../../member/conversion/progress.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { serveParentThread } from "../../platform/worker-thread.ts";
+import { buildDefragmented, type DefragmentJob } from "./defragment-build.ts";
 import { buildExported, type ExportJob } from "./export-build.ts";
 import { buildRestored, type RestoreJob, type RestoreNote } from "./restore-build.ts";
 import type { SnapshotJob } from "./snapshot-build.ts";
@@ -49,27 +45,3 @@ const calls = { build };
 export type BuildCalls = typeof calls;
 
 const parent = serveParentThread<BuildParent>(calls);
-
-interface DefragmentJob {
-  /** The database. */
-  readonly from: string;
-  /** The copy to make. */
-  readonly to: string;
-}
-
-/** Copies an etcd database row by row, durably, with pages of the same size. */
-export function buildDefragmented(
-  disk: Disk,
-  { from, to }: DefragmentJob,
-  report: ReportProgress,
-): void {
-  using source = disk.open(from, "read");
-  const reader = new BoltReader(new CountedSource(source, 1, report));
-  const target = disk.open(to, "create", FILE_MODE);
-  try {
-    const { pageBytes } = reader.meta;
-    writeDatabase(target, (writer) => copyDatabase(reader, writer), { pageBytes });
-  } finally {
-    target.close();
-  }
-}
