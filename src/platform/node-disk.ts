@@ -269,7 +269,9 @@ export class NodeDisk implements Disk {
     const found = attempt("stat", path, () => fs.statSync(path, { throwIfNoEntry: false }));
     if (found === undefined) return undefined;
     const { size, mode, mtimeMs: modifiedMs } = found;
-    return { size, isDirectory: found.isDirectory(), mode: mode & 0o7777, modifiedMs };
+    // A copy that replaces a deleted file often gets its inode number, but not its time of birth.
+    const fileId = `${found.ino} ${found.birthtimeMs}`;
+    return { size, isDirectory: found.isDirectory(), mode: mode & 0o7777, modifiedMs, fileId };
   }
 
   list(path: string): string[] {

@@ -15,6 +15,8 @@ export interface DiskStat {
   readonly mode: number;
   /** The time of the last write, if the disk keeps it. */
   readonly modifiedMs?: number;
+  /** Stays the same while the file is written or renamed, and is another for a copy of it. */
+  readonly fileId?: string;
 }
 
 /** A few bytes for the start of another open file of the same disk. */

@@ -48,7 +48,7 @@ export { lastValidSnapshot, readLog, readMetadata, validSnapshotEntries } from "
 export { decodeSnapshotRecord } from "./record-data.ts";
 export { cutTornTail } from "./repair.ts";
 export { checkSequence, listSegments } from "./segments.ts";
-export { lostSyncedRecords } from "./synced-end.ts";
+export { isSyncedEndCopied, lostSyncedRecords } from "./synced-end.ts";
 export { WalTail } from "./tail.ts";
 export { type WalContents, WalValidator } from "./validator.ts";
 export { type SegmentVisit, visitSegment } from "./visit.ts";

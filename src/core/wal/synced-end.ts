@@ -2,8 +2,12 @@
 //
 // How far the WAL is known to have been synced. Without it, synced records that the disk has lost
 // look like a write that a crash tore. The file is written after each sync and is not synced itself,
-// so it may be too old, but never too new. Its 20 bytes are the segment's sequence number and the
+// so it may be too old, but never too new. Its first 20 bytes are the segment's sequence number and the
 // offset, as little-endian doubles, and their CRC-32C.
+//
+// A copy of a running member's directory is the exception: `cp` and `tar` may read this file after the
+// segments. So 4 more bytes have the CRC-32C of the file's own `fileId`, which shows that it was copied.
+// Releases up to 0.11.0 neither write nor read them.
 
 import type { Disk, DiskFile, Receipt } from "../../base/contracts/disk.ts";
 import { crc32c } from "../../base/crc32c.ts";
@@ -17,6 +21,7 @@ const NAME = "9.tmp";
 const OFFSET_AT = 8;
 const CRC_AT = 16;
 const BYTES = 20;
+const FILE_ID_BYTES = 4;
 
 interface WalPosition {
   readonly sequence: number;
@@ -32,6 +37,7 @@ export class SyncedEnd {
     const path = `${directory}/${NAME}`;
     this.#file = disk.open(path, disk.stat(path) ? "write" : "create", FILE_MODE);
     this.#file.write(this.receipt(sequence, offset).bytes, 0);
+    this.#file.write(fileIdBytes(disk, path), BYTES);
     this.#file.datasyncNow();
   }
 
@@ -50,6 +56,24 @@ export class SyncedEnd {
 
   close(): void {
     this.#file.close();
+  }
+}
+
+function fileIdBytes(disk: Disk, path: string): Buffer {
+  const bytes = Buffer.alloc(FILE_ID_BYTES);
+  bytes.writeUInt32LE(crc32c(Buffer.from(disk.stat(path)?.fileId ?? "")));
+  return bytes;
+}
+
+/** Whether the synced end was recorded in another file, so that it may be later than the segments. */
+export function isSyncedEndCopied(disk: Disk, directory: string): boolean {
+  const path = `${directory}/${NAME}`;
+  if ((disk.stat(path)?.size ?? 0) < BYTES + FILE_ID_BYTES) return false;
+  const file = disk.open(path, "read");
+  try {
+    return !fileIdBytes(disk, path).equals(file.read(BYTES, FILE_ID_BYTES));
+  } finally {
+    file.close();
   }
 }
 

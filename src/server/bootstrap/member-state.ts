@@ -21,6 +21,7 @@ import { type HardState, MemoryStorage } from "../../core/raft/index.ts";
 import { confStateOf } from "../../core/replica/index.ts";
 import {
   type AcceptLog,
+  isSyncedEndCopied,
   lastValidSnapshot,
   type OpenedWal,
   type SnapshotMark,
@@ -181,14 +182,12 @@ export function openLog(
       checkEnd(paths, Math.max(hardState.commit, start.index), last);
     if (misplaced !== undefined) throw misplaced;
     if (loss === undefined) return;
-    if (place.mayLoseEnd !== true) throw loss;
-    const fields = { path: loss.file, offset: loss.offset, error: loss.problem };
-    logger.log(
-      "warn",
-      CALLER,
-      "the WAL has lost its end; acknowledged writes may be missing",
-      fields,
-    );
+    const isCopy = isSyncedEndCopied(disk, paths.wal);
+    if (!isCopy && place.mayLoseEnd !== true) throw loss;
+    const text = isCopy
+      ? "the WAL was copied while its member ran; writes from the time of the copy on are missing"
+      : "the WAL has lost its end; acknowledged writes may be missing";
+    logger.log("warn", CALLER, text, { path: loss.file, offset: loss.offset, error: loss.problem });
   };
   const options = { ...walOptions, heldIndex: consistentIndex, accept };
   const opened = Wal.open(disk, paths.wal, start, options);
