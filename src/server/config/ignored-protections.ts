@@ -132,8 +132,9 @@ export function uncheckedCertificates(
     }
     // etcd's sample file and Bitnami's image have a blank CA, but turn the check off explicitly.
     if (settings.isSet(auth) || settings.bool(`${prefix}auto-tls`)) return [];
-    if (!isCaBlank && !blank.includes(auth)) return [];
-    return `${spelt(isCaBlank ? ca : auth)} is blank, so callers would need no certificate: name your CA's file in ${spelt(ca)}, or set ${spelt(auth)} to false`;
+    // A blank boolean alone is no sign of a mistake: NixOS' module writes `false` that way.
+    if (!isCaBlank) return [];
+    return `${spelt(ca)} is blank, so callers would need no certificate: name your CA's file in ${spelt(ca)}, or set ${spelt(auth)} to false`;
   });
 }
 

@@ -140,7 +140,8 @@ test.each([
 
 test.each<[Record<string, string>, string]>([
   [{ ETCD_TRUSTED_CA_FILE: "" }, "--trusted-ca-file is blank"],
-  [{ ETCD_CLIENT_CERT_AUTH: "" }, "--client-cert-auth is blank"],
+  [{ ETCD_CLIENT_CERT_AUTH: "" }, ""],
+  [{ ETCD_CLIENT_CERT_AUTH: "", ETCD_TRUSTED_CA_FILE: "" }, "--trusted-ca-file is blank"],
   [{ ETCD_TRUSTED_CA_FILE: "", ETCD_CLIENT_CERT_AUTH: "true" }, "any public CA"],
   [
     { ETCD_TRUSTED_CA_FILE: "", ETCD_CLIENT_CERT_AUTH: "true", ETCD_CLIENT_CERT_ALLOWED_CN: "a" },
