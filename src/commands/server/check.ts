@@ -12,7 +12,7 @@ import {
 
 /** Both conditions need the WAL and the store, which a running member keeps changing. */
 const FORCED =
-  "the start refuses --force-new-cluster if this member forms a quorum with those that run, or if its last start " +
+  "the start refuses --force-new-cluster if this member forms a quorum with those that run, or, except under the name etcd, if its last start " +
   "had the flag too and the cluster has other voters: remove the flag unless they are lost";
 
 /** What only this machine and its peers show. */

@@ -249,7 +249,11 @@ test("a flag that has forced the last start is refused once the cluster has grow
   await start(true, "voter");
   await expect(start(true)).rejects.toThrow("at http://m4:1;");
   disk.removeFile(marker);
-  await start(true);
+  await start(true, "voter");
+  const asEtcd = { ...PARTS, forceNewCluster: true, mayForceAgain: true };
+  const { backend, state } = await openMember(disk, paths, asEtcd);
+  state.wal.close();
+  await backend.close();
 });
 
 test("only a forced start forgets that a majority has other keys", async () => {

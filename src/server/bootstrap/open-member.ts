@@ -72,6 +72,8 @@ export interface OpenMemberOptions extends StateOptions {
   readonly bootstrapMode: BootstrapMode;
   /** Whether an existing member continues without all others of its cluster. */
   readonly forceNewCluster?: boolean;
+  /** Whether that may follow a forced start although the cluster has grown since, as with etcd. */
+  readonly mayForceAgain?: boolean;
   /** Shows whether the others still run, which forbids `forceNewCluster`. */
   readonly clusterAt?: ClusterAt;
   /** Has a member whose data is lost or corrupt join its cluster again. */
@@ -222,7 +224,8 @@ async function reopen(
   try {
     if (isAlone) {
       const stored = checkStore(disk, paths) ?? openMemoryBackend();
-      if (hasMarker(disk, paths, "forced")) rejectIfGrown(log, stored, markerPath(paths, "forced"));
+      if (options.mayForceAgain !== true && hasMarker(disk, paths, "forced"))
+        rejectIfGrown(log, stored, markerPath(paths, "forced"));
       if (options.clusterAt !== undefined) await rejectIfQuorumRuns(log, stored, options.clusterAt);
     }
     // The last process may have been killed after it had renamed the WAL or a store, and before the sync.
