@@ -23,11 +23,12 @@ export interface Comparison {
   readonly problem: string;
 }
 
-interface Reading {
+export interface Reading {
   readonly name: string;
   readonly status: StatusResponse;
   /** Whether it applied nothing meanwhile: etcd reads index and revision at different times. */
   readonly isIdle: boolean;
+  /** Its `hashRevision` is set for etcd 3.5 too, which does not report it. */
   readonly hash: HashKVResponse | undefined;
 }
 
@@ -36,6 +37,27 @@ export async function compareMembers(
   limits: HashLimits,
 ): Promise<Comparison> {
   if (members.length < 2) return { diverged: [], problem: "fewer than two members respond" };
+  const { readings, problems } = await readHashes(members, limits);
+  if (
+    problems.size === 0 &&
+    readings.some((one) => readings.some((other) => !areComparable(one, other)))
+  )
+    problems.add("the members differ in version or last compaction, so their hashes do too");
+  const diverged = readings
+    .filter((one) => 2 * readings.filter((other) => differ(one, other)).length >= readings.length)
+    .map(({ name }) => name);
+  return { diverged, problem: [...problems].join("; ") };
+}
+
+/**
+ * Asks all members for their hash of one revision. A member without a status has no reading.
+ * @param chooseRevision gets the members' current revisions; 0 asks each for its latest
+ */
+export async function readHashes(
+  members: readonly MemberAccess[],
+  limits: HashLimits,
+  chooseRevision = (current: readonly number[]): number => Math.min(...current),
+): Promise<{ readonly readings: Reading[]; readonly problems: Set<string> }> {
   const problems = new Set<string>();
   const failureOf = (name: string) => (error: unknown) =>
     void problems.add(`no hash from ${name}: ${failureText(error)}`);
@@ -49,7 +71,7 @@ export async function compareMembers(
     );
   const before = await statuses();
   const known = before.filter((status) => status !== undefined);
-  const revision = Math.min(...known.map(revisionOf));
+  const revision = chooseRevision(known.map(revisionOf));
   const isSmall = known.every(({ dbSizeInUse }) => dbSizeInUse <= limits.bytesMax);
   if (!isSmall) problems.add("the stores are too large");
   const options = { deadlineMs: Date.now() + limits.waitMs };
@@ -65,17 +87,11 @@ export async function compareMembers(
     const [first, status] = [before[at], after[at]];
     if (first === undefined || status === undefined) return [];
     const isIdle = isIdleBetween(first, status);
-    return [{ name, status, isIdle, hash: hashes[at] }];
+    const response = hashes[at];
+    const hashRevision = revision || (response?.header?.revision ?? 0);
+    return [{ name, status, isIdle, hash: response && { ...response, hashRevision } }];
   });
-  if (
-    problems.size === 0 &&
-    readings.some((one) => readings.some((other) => !areComparable(one, other)))
-  )
-    problems.add("the members differ in version or last compaction, so their hashes do too");
-  const diverged = readings
-    .filter((one) => 2 * readings.filter((other) => differ(one, other)).length >= readings.length)
-    .map(({ name }) => name);
-  return { diverged, problem: [...problems].join("; ") };
+  return { readings, problems };
 }
 
 /** Whether a member has applied nothing between two responses. */
@@ -87,17 +103,24 @@ export function isIdleBetween(first: StatusResponse, second: StatusResponse): bo
   );
 }
 
+/** Whether both hashes cover the same revisions. */
+export function isSameRange({ hash }: Reading, { hash: other }: Reading): boolean {
+  if (hash === undefined || other === undefined) return false;
+  return hash.compactRevision === other.compactRevision && hash.hashRevision === other.hashRevision;
+}
+
 /** Releases differ in which rows of a compacted revision they hash. */
-function areComparable({ hash, status }: Reading, other: Reading): boolean {
-  const isSameRange = hash !== undefined && hash.compactRevision === other.hash?.compactRevision;
-  return isSameRange && status.version === other.status.version;
+function areComparable(one: Reading, other: Reading): boolean {
+  const isCompacted = (one.hash?.compactRevision ?? 0) > 0;
+  return isSameRange(one, other) && (!isCompacted || one.status.version === other.status.version);
 }
 
 function hashesDiffer(one: Reading, other: Reading): boolean {
   return areComparable(one, other) && one.hash?.hash !== other.hash?.hash;
 }
 
-function differ(one: Reading, other: Reading): boolean {
+/** Whether the data of two members is proven to differ. */
+export function differ(one: Reading, other: Reading): boolean {
   const isLevel = one.status.raftAppliedIndex === other.status.raftAppliedIndex;
   if (
     one.isIdle &&

@@ -4,6 +4,7 @@ export { readAuthFacts } from "./auth-facts.ts";
 /** Polls a cluster, and records what it responds, for `etcdx top` and `etcdx doctor` (ADR 61). */
 export { type ClusterLoad, type Rate, readClusterLoad, type SlowAtMember } from "./cluster-load.ts";
 export { ClusterState } from "./cluster-state.ts";
+export { differ, isSameRange, type Reading, readHashes } from "./divergence.ts";
 export type { Weight } from "./event-log.ts";
 export type { Figures } from "./history.ts";
 export {

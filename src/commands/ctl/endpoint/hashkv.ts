@@ -22,6 +22,10 @@ export const endpointHashKv = command({
 
 async function run(call: Call): Promise<number> {
   const session = await openEndpointSession(call);
+  if (call.program.isExact !== true && session.endpoints.length > 1) {
+    const { compareHashes } = await import("./compare-hashes.ts");
+    return compareHashes(call, session);
+  }
   const request = { revision: call.values.counter("rev") };
   const found: EndpointHashKv[] = [];
   let lastError: RpcError | undefined;
