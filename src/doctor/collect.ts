@@ -9,7 +9,12 @@ import { GrpcCode } from "../api/rpc-errors.ts";
 import { withoutCredentials } from "../base/bucket-url.ts";
 import { type Client, type ClientOptions, RpcError } from "../client/index.ts";
 import { ownCertificates, presentedCertificate } from "./certificates.ts";
-import type { CertificateFacts, Facts, MemberFacts } from "./diagnosis/index.ts";
+import {
+  type CertificateFacts,
+  type Facts,
+  type MemberFacts,
+  unpatchedPeerProblem,
+} from "./diagnosis/index.ts";
 import {
   type ClusterLoad,
   ClusterState,
@@ -19,6 +24,7 @@ import {
   Poll,
   readAuthFacts,
   readClusterLoad,
+  readIsAuthEnabled,
 } from "./facts/index.ts";
 
 /** The time between the two polls. */
@@ -66,7 +72,7 @@ export async function collectFacts(
     const facts = state.facts(Date.now());
     const readsOf = new Map(reads);
     const members = facts.members.map((member) => ({ ...member, reads: readsOf.get(member.id) }));
-    const auth = await authFacts(members, poll);
+    const auth = await authFacts(members, poll, compares);
     const blockedTransfers = blockedIn(facts, silent ?? (await readIfSilent()));
     return { ...facts, blockedTransfers, members, auth, certificates, load: loadFacts(load) };
   } finally {
@@ -85,13 +91,24 @@ function hidesDifference({ members }: ClusterState): boolean {
 }
 
 /** Asks a voter that has served its reads, so that a cluster without a quorum causes no further wait. */
-async function authFacts(members: readonly MemberFacts[], poll: Poll): Promise<Facts["auth"]> {
+async function authFacts(
+  members: readonly MemberFacts[],
+  poll: Poll,
+  scans: boolean,
+): Promise<Facts["auth"]> {
   const voters = members.filter(({ state, isLearner }) => state === "up" && !isLearner);
   if (voters.every(({ metrics }) => metrics?.isEtcdx)) return undefined;
   const serving = voters.find(({ reads }) => !reads?.failures);
   const client = serving && poll.clientOf(BigInt(`0x${serving.id}`));
+  if (client === undefined) return undefined;
   const deadlineMs = Date.now() + ROLES_MS;
-  return client && readAuthFacts((method, request) => client.call(method, request, { deadlineMs }));
+  const call: Client["call"] = (method, request) => client.call(method, request, { deadlineMs });
+  const auth = await readAuthFacts(call);
+  const releases = members.map(({ name, status }) => ({ name, version: status?.version }));
+  const mayHave34 = releases.some(({ version = "3.4." }) => /^3\.[0-4]\./.test(version));
+  const matters =
+    scans && auth.hasRoot && !mayHave34 && unpatchedPeerProblem(releases) !== undefined;
+  return { ...auth, isEnabled: matters ? await readIsAuthEnabled(call) : undefined };
 }
 
 /** An etcd whose defragmentation waits for a Raft snapshot serves no status and no login, but still its metrics. */

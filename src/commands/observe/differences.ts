@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { AuthService } from "../../api/gen/etcdserverpb.ts";
 import { mixedClusterWarnings, unpatchedPeerProblem } from "../../doctor/diagnosis/index.ts";
-import { readAuthFacts } from "../../doctor/facts/index.ts";
+import { readAuthFacts, readIsAuthEnabled } from "../../doctor/facts/index.ts";
 import { configuredPeerClient } from "../../server/assembly/index.ts";
 import type { ServerConfig } from "../../server/config/index.ts";
 import { fetchVersions } from "../../server/peers/index.ts";
@@ -17,13 +16,8 @@ export async function differences({ members, call }: Cluster, config: ServerConf
   });
   const [known, auth] = await Promise.all([Promise.all(releases), readAuthFacts(call)]);
   const problem = config.allowsUnpatchedPeers ? undefined : unpatchedPeerProblem(known);
-  // Asked only if it matters, since it adds an entry to the Raft log.
-  const hasAuth = () =>
-    call(AuthService.authStatus, {}).then(
-      ({ enabled }) => enabled,
-      () => true,
-    );
-  const isRefused = problem !== undefined && auth.hasRoot && (await hasAuth());
+
+  const isRefused = problem !== undefined && auth.hasRoot && (await readIsAuthEnabled(call));
   return {
     problem: isRefused && `${problem}, a flag of the server, after --`,
     warnings: mixedClusterWarnings(known, auth),

@@ -174,6 +174,8 @@ const certificate = object({ source: text, subject: text, notAfterMs: maybe });
 const auth = object({
   /** Whether the user root exists or may exist. Authentication cannot be enabled without it. */
   hasRoot: bool,
+  /** Asked only with `--scan`, and only beside a patch release that a migration would then refuse. */
+  isEnabled: optional(bool),
 });
 
 const protection = object({
@@ -234,7 +236,7 @@ export const factsShape = object({
 });
 
 export type Facts = TypeOf<typeof factsShape>;
-export type AuthFacts = TypeOf<typeof auth>;
+export type AuthFacts = Pick<TypeOf<typeof auth>, "hasRoot">;
 export type MemberFacts = TypeOf<typeof member>;
 export type MetricFacts = TypeOf<typeof metrics>;
 export type CertificateFacts = TypeOf<typeof certificate>;

@@ -147,3 +147,18 @@ test("after a scan that compared nothing, the answer has its reason instead of a
   const { evidence } = diagnose(facts).findings.find(({ check }) => check === "migration") ?? {};
   expect(evidence).toMatch(/^no data was compared; the versions differ, and an observer/);
 });
+
+test.each([
+  ["3.5.21", true, "No"],
+  ["3.5.21", false, "Yes"],
+  ["3.5.36", true, "Yes"],
+])(
+  "etcd %s with authentication %s is ready, as for the preflight: %s",
+  (version, isEnabled, answer) => {
+    const member = { ...ETCD, status: { version } };
+    const auth = { hasRoot: true, isEnabled };
+    expect(verdictOf(factsWith([member, member, member], { ...SCANNED, auth })).answer).toBe(
+      answer,
+    );
+  },
+);

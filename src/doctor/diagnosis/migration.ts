@@ -7,6 +7,7 @@ import { plannedDiskBytes } from "../../base/space.ts";
 import { isSilent } from "./availability.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
 import { isEtcd, isUp, namesOf, PASSED, type Rule, skipped, unknown } from "./finding.ts";
+import { unpatchedPeerProblem } from "./mixed-cluster.ts";
 import { hashes } from "./storage.ts";
 
 /** A comparison stands for later writes this long, which allows for an hourly compaction. */
@@ -49,6 +50,10 @@ function differenceOf(member: MemberFacts, facts: Facts): string | undefined {
 function obstacleIn(facts: Facts, members: readonly MemberFacts[]): string | undefined {
   const old = members.filter(({ status }) => /^3\.[0-4]\./.test(status?.version ?? ""));
   if (old.length > 0) return `upgrade ${namesOf(old)} to etcd 3.5 first`;
+  // A single member has no peer that could apply a write differently.
+  const releases = members.map(({ name, status }) => ({ name, version: status?.version }));
+  const unpatched = facts.auth?.isEnabled && members.length > 1 && unpatchedPeerProblem(releases);
+  if (unpatched) return unpatched;
   if (
     facts.members.some(
       ({ metrics }) => facts.atMs - (metrics?.observer?.v2WriteMs || -Infinity) < V2_USE_MS,

@@ -5,7 +5,7 @@ import { diagnose } from "./diagnose.ts";
 import { mixedClusterWarnings, unpatchedPeerProblem } from "./mixed-cluster.ts";
 import { factsWith } from "./testing/sample-facts.ts";
 
-const OPEN = { hasRoot: false };
+const OPEN = { hasRoot: false, isEnabled: undefined };
 
 test.each([
   ["3.5.32", false, "3.5.36"],

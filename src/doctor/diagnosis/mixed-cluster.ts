@@ -31,7 +31,7 @@ export function unpatchedPeerProblem(members: readonly Release[]): string | unde
     return needed === undefined ? [] : `${name} from ${version} to ${needed}`;
   });
   if (old.length === 0) return undefined;
-  return `with authentication, etcdx would reject writes that older patch releases of etcd acknowledge: upgrade ${old.join(", ")} first, stop all members before you migrate them, or set --allow-unpatched-peers`;
+  return `with authentication, etcdx would reject writes that older patch releases of etcd acknowledge: upgrade ${old.join(", ")} first, stop all members before you migrate them, set the key allow-unpatched-peers in a --config-file, or without one, set --allow-unpatched-peers`;
 }
 
 interface Release {

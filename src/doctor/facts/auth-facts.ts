@@ -10,3 +10,14 @@ export async function readAuthFacts(call: Client["call"]): Promise<AuthFacts> {
   const listed = await call(AuthService.userList, {}).catch(() => undefined);
   return { hasRoot: listed?.users.includes("root") ?? true };
 }
+
+/**
+ * Without an answer, it may be. The request adds an entry to the Raft log, which would crash a member of
+ * etcd 3.4, so it is sent only where it matters.
+ */
+export function readIsAuthEnabled(call: Client["call"]): Promise<boolean> {
+  return call(AuthService.authStatus, {}).then(
+    ({ enabled }) => enabled,
+    () => true,
+  );
+}

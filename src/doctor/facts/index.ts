@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-export { readAuthFacts } from "./auth-facts.ts";
+export { readAuthFacts, readIsAuthEnabled } from "./auth-facts.ts";
 /** Polls a cluster, and records what it responds, for `etcdx top` and `etcdx doctor` (ADR 61). */
 export { type ClusterLoad, type Rate, readClusterLoad, type SlowAtMember } from "./cluster-load.ts";
 export { ClusterState } from "./cluster-state.ts";
