@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { mkdtempSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
 import { OperatingError } from "../base/operating-error.ts";
@@ -8,10 +7,12 @@ import { describeFailure, type Spelling } from "../member/conversion/describe-fa
 import { StoppedError } from "../member/conversion/work-thread.ts";
 import { type BuildHooks, buildInWorker } from "./build/build-in-worker.ts";
 import type { SnapshotJob } from "./build/snapshot-build.ts";
+import { UnfinishedDirectory } from "./unfinished-directory.ts";
 
 /**
  * Writes the state at a point of the archive as a snapshot file. Rejects with an `OperatingError` on
- * failure, or with a `StoppedError` when aborted; either leaves no files.
+ * failure, or with a `StoppedError` when aborted; either leaves no files. What a killed process has left is
+ * removed by the next one with the same output.
  */
 export async function restoreToFile(
   disk: Disk,
@@ -21,7 +22,7 @@ export async function restoreToFile(
 ): Promise<void> {
   const path = resolve(output);
   const spelling: Spelling = [[path, output]];
-  let directory: string | undefined;
+  let unfinished: UnfinishedDirectory | undefined;
   try {
     if (disk.stat(path) !== undefined)
       throw new OperatingError(`${output} already exists; set --output to a new file`);
@@ -29,7 +30,8 @@ export async function restoreToFile(
       throw new OperatingError(
         `${dirname(output)} is not a directory; create it, or change --output`,
       );
-    directory = mkdtempSync(`${path}.unfinished-`);
+    unfinished = await UnfinishedDirectory.open(disk, path);
+    const directory = unfinished.path;
     const target = join(directory, "snapshot.db");
     await buildInWorker({ kind: "snapshot", spelling, ...request, directory, target }, hooks);
     hooks.confirm?.();
@@ -38,6 +40,6 @@ export async function restoreToFile(
   } catch (cause) {
     throw cause instanceof StoppedError ? cause : describeFailure(cause, spelling);
   } finally {
-    if (directory !== undefined) disk.removeTree(directory);
+    await unfinished?.close();
   }
 }
