@@ -32,10 +32,13 @@ export const CONNECTION_FLAGS: readonly string[] = [
 
 const PASSWORD_VARIABLE = variableName("password");
 /**
- * The cluster of the `lock` or `watch` that runs this process. ETCDCTL_ENDPOINTS cannot pass that on:
- * it would make etcdctl reject `--endpoints`, and move a job that is meant for the current context.
+ * The cluster of the `lock` or `watch` that runs this process. ETCDCTL_ENDPOINTS alone cannot pass that
+ * on: it would move a job that is meant for the current context.
  */
 const PARENT_VARIABLE = "ETCDX_PARENT_CLUSTER";
+/** Repeats the value of ETCDCTL_ENDPOINTS or ETCDCTL_DISCOVERY_SRV, if only that `lock` or `watch` has set it. */
+const ADDED_VARIABLE = "ETCDX_ADDED_TARGET";
+const DEFAULT_ENDPOINT = "127.0.0.1:2379";
 
 /** Sets the flags that have no value yet from these variables. */
 type ApplyVariables = (environment: Environment) => void;
@@ -46,10 +49,11 @@ type ApplyVariables = (environment: Environment) => void;
  * @throws {CommandFailure} for sources that contradict each other, or an unusable file
  */
 export function applyConnection(
-  call: Call,
+  given: Call,
   applyVariables: ApplyVariables,
   mayUseCurrent: boolean,
 ): string | undefined {
+  const call = { ...given, environment: ownEnvironment(given) };
   const { values, environment } = call;
   const hasFiles = values.flag(CONTEXT) !== undefined;
   const isNamed = [CONTEXT, ...TARGETS].some(
@@ -72,6 +76,27 @@ export function applyConnection(
     );
   if (!bypassed.isOnCommandLine) call.reporter.note(bypassed.text);
   return undefined;
+}
+
+/** The variable that a `lock` or `watch` has added replaces only the default endpoint. */
+function ownEnvironment({ values, environment }: Call): Environment {
+  const rest = withoutAddedVariable(environment);
+  if (rest === environment) return environment;
+  const selectors = [CONTEXT, ...TARGETS].filter((name) => values.flag(name) !== undefined);
+  const isNamed = selectors.some((name) => values.changed(name) || rest[variableName(name)]);
+  const hasCurrent = (): boolean =>
+    selectors.includes(CONTEXT) && new ContextStore(rest).current() !== undefined;
+  return isNamed || hasCurrent() ? rest : environment;
+}
+
+function withoutAddedVariable(environment: Environment): Environment {
+  const { [ADDED_VARIABLE]: added, ...rest } = environment;
+  // The program may have set the variable to another cluster since.
+  const value =
+    environment[variableName("endpoints")] ?? environment[variableName("discovery-srv")];
+  if (added === undefined || added !== value) return environment;
+  const names = ["endpoints", "discovery-srv"].map(variableName);
+  return Object.fromEntries(Object.entries(rest).filter(([name]) => !names.includes(name)));
 }
 
 /** A program that names no cluster may mean that of its `lock` or `watch`, or the default one. */
@@ -102,15 +127,25 @@ export function withoutConnection(environment: Environment): Environment {
 
 /**
  * The variables for a program that a command runs, so that it reaches no other cluster by accident.
- * None is removed: etcdctl has no contexts, and would fall back to its default endpoint.
+ * None is removed: etcdctl has no contexts, and would fall back to its default endpoint. For the same
+ * reason it gets this command's endpoints if no variable names a cluster. It gets no credentials, which it
+ * would also send to a cluster of its own choice.
  */
-export function programEnvironment({ values, environment, program }: Call): Environment {
-  if (program.isExact === true) return environment;
+export function programEnvironment({ values, environment: given, program }: Call): Environment {
+  if (program.isExact === true) return given;
+  const environment = withoutAddedVariable(given);
   const own = clusterOf(values);
   const isNamed = sharesAddress(own, environment[variableName("endpoints")]);
-  return values.changed(CONTEXT) && !isNamed
-    ? { ...environment, [variableName(CONTEXT)]: values.text(CONTEXT) }
-    : { ...environment, [PARENT_VARIABLE]: own };
+  const forEtcdx =
+    values.changed(CONTEXT) && !isNamed
+      ? { [variableName(CONTEXT)]: values.text(CONTEXT) }
+      : { [PARENT_VARIABLE]: own };
+  const hasTarget = ["endpoints", "discovery-srv"].some((name) => environment[variableName(name)]);
+  // Upstream etcdctl rejects a flag beside its variable, so none is set without need.
+  const isDefault = own === DEFAULT_ENDPOINT;
+  const target = variableName(values.text("discovery-srv") ? "discovery-srv" : "endpoints");
+  const forEtcdctl = hasTarget || isDefault ? {} : { [target]: own, [ADDED_VARIABLE]: own };
+  return { ...environment, ...forEtcdx, ...forEtcdctl };
 }
 
 /** Beside another connection variable, the password may be that of another cluster. */

@@ -72,9 +72,24 @@ describe("lock with a program", () => {
       expect((await ctl(words, { ...environment, ...variables })).code).toBe(0);
       return readFileSync(file, "utf8");
     };
-    expect(await seen({})).toBe("staging,\n");
+    expect(await seen({})).toMatch(new RegExp(`^staging,${clientUrl},?\n$`));
     expect(await seen({ ETCDCTL_ENDPOINTS: "127.0.0.1:1" })).toBe("staging,127.0.0.1:1\n");
     expect(await seen({ ETCDCTL_ENDPOINTS: clientUrl })).toBe(`,${clientUrl}\n`);
+  });
+
+  test("sends its etcdctl to the locked cluster, unless that names another", async () => {
+    const [locked, other] = [await connected(), await connected()];
+    const environment = { ETCDX_CONFIG_DIR: tempDir(), PATH: process.env["PATH"] ?? "" };
+    await ctl(["context", "add", "prod", `--endpoints=${locked.clientUrl}`], environment);
+    const put = async (connection: string, ...words: string[]) => {
+      const program = [join(ETCDX, "../etcdctl"), "put", ...words];
+      return (await ctl(["lock", connection, "a", "--", ...program], environment)).code;
+    };
+    expect(await put("--context=prod", "k", "context")).toBe(0);
+    expect(await locked.values("k")).toBe("k=context");
+    expect(await put(`--endpoints=${locked.clientUrl}`, "k", "flag")).toBe(0);
+    expect(await put("--context=prod", "k", "named", `--endpoints=${other.clientUrl}`)).toBe(0);
+    expect([await locked.values("k"), await other.values("k")]).toEqual(["k=flag", "k=named"]);
   });
 
   test("gives it the key of this lock, not that of an outer one", async () => {
