@@ -7,6 +7,8 @@
  *
  * Not here: the API as JSON (`server/json-gateway`), the port for members (`server/peers`).
  */
+
+export { isFixedHost } from "./access-control.ts";
 export { createHttpHandler, type Endpoints } from "./handler.ts";
 export type { AlarmName, HealthSource, ServerVersions } from "./health-source.ts";
 export { memberEndpoints } from "./member-endpoints.ts";

@@ -3,9 +3,10 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { ETCD_VERSION } from "../../api/versions.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
+import { hostOf } from "../../base/host-port.ts";
 import { WireReader } from "../../base/wire-reader.ts";
 import { decodeMessage, type Message } from "../../core/raft/index.ts";
-import { allowOnly, type Http1Endpoint, respondError } from "../http/index.ts";
+import { allowOnly, type Http1Endpoint, isFixedHost, respondError } from "../http/index.ts";
 import { isLinkMessage, plain, type StreamKind } from "./frames.ts";
 import {
   addresseeOf,
@@ -38,6 +39,8 @@ export interface RaftRoutesOptions {
   readonly receive: (message: Message) => void;
   /** Learns of each request, also of one that is rejected. */
   readonly called?: ((sender: Sender) => void) | undefined;
+  /** The names under which streams are served without TLS; by default, all. */
+  readonly ownHosts?: (() => readonly string[]) | undefined;
   readonly logger: Logger;
   /** The size of the largest request that the cluster accepts. */
   readonly requestBytesMax: number;
@@ -118,10 +121,28 @@ export class RaftRoutes {
       this.#logWrongAddressee(id, addresseeOf(request.headers));
       return respondError(response, 412, "to field mismatch");
     }
+    if (!this.#admitsHost(request, response)) return;
     response.writeHead(200);
     response.flushHeaders();
     transport.attach(id, kind, response);
   };
+
+  /**
+   * A stream has the values of all writes, and a web page whose name has come to resolve to this member
+   * can request it without an `Origin` header. A peer that is rejected gets its messages as single requests.
+   */
+  #admitsHost(request: IncomingMessage, response: ServerResponse): boolean {
+    const { ownHosts, logger } = this.#options;
+    const host = hostOf(request.headers.host ?? "").toLowerCase();
+    const isUnixSocket = request.socket.remoteAddress === undefined;
+    if (!ownHosts || isUnixSocket || isFixedHost(host, request, ownHosts())) return true;
+    const text = "rejected a stream for a host name that is in none of this member's peer URLs";
+    const fix =
+      "if a proxy sets that name, have it pass on the Host header, or use TLS between the peers";
+    if (this.#isNew(`host ${host}`)) logger.log("warn", CALLER, text, { host, fix });
+    respondError(response, 421, "etcdx: this host name is in none of the member's peer URLs");
+    return false;
+  }
 
   /** The common checks of all raft paths; sends the response if one fails. */
   admits(method: "GET" | "POST", request: IncomingMessage, response: ServerResponse): boolean {
