@@ -19,7 +19,7 @@ import type { Calls, Limits } from "./calls.ts";
 import { Election } from "./elections.ts";
 import { Hold, type HoldOptions, holdOptionsOf, waitInQueue } from "./holds.ts";
 import { type Lease, leaseIdOf } from "./leases.ts";
-import { checkNamed, keyRange, RANGE, type Range } from "./ranges.ts";
+import { checkDeleted, keyRange, RANGE, type Range } from "./ranges.ts";
 import { Attempt, repeatedly } from "./transact.ts";
 import {
   comparesOf,
@@ -157,9 +157,9 @@ export class Keys {
     return (await this.calls.write(KVService.deleteRange, request, limits)).deleted > 0;
   }
 
-  /** Deletes a range, and returns the number of keys. All keys are `{ prefix: "" }`. */
+  /** Deletes a range, and returns the number of keys. All keys are `{ from: "" }`; an empty prefix throws. */
   async deleteAll(range: Range, limits?: Limits): Promise<number> {
-    checkNamed(range);
+    checkDeleted(range);
     const request = keyRange(range, this.#namespace);
     return (await this.calls.write(KVService.deleteRange, request, limits)).deleted;
   }

@@ -47,6 +47,17 @@ function later(one: Uint8Array, other: Uint8Array): Uint8Array {
 }
 
 /**
+ * `checkNamed` for a delete. An empty prefix is more often an unset setting than a wish to delete every key.
+ * @throws {TypeError}
+ */
+export function checkDeleted(range: Range): void {
+  checkNamed(range);
+  const { prefix, from, to } = range;
+  if (prefix?.length === 0 && from === undefined && to === undefined)
+    throw new TypeError('the prefix is empty; to delete every key, pass { from: "" }');
+}
+
+/**
  * Refuses a range that may be wider than it was meant to be, where that would be dangerous: neither
  * `{ prefix: settings.typo }` nor `{ from, to: settings.typo }` may delete keys, or allow their use.
  * @throws {TypeError}
@@ -55,7 +66,7 @@ export function checkNamed(range: Range): void {
   checkObject("the range", range, RANGE);
   const bounds = (["prefix", "from", "to"] as const).filter((bound) => bound in range);
   if (bounds.every((bound) => range[bound] === undefined)) {
-    throw new TypeError('name a prefix, or `from` and `to`; { prefix: "" } means every key');
+    throw new TypeError('name a prefix, or `from` and `to`; { from: "" } means every key');
   }
   const open = bounds.find((bound) => range[bound] === undefined);
   if (open !== undefined) {

@@ -10,7 +10,7 @@ import {
 import type { Init } from "../../api/message-codec.ts";
 import { aBoolean, aCount, anything, checkObject } from "./arguments.ts";
 import { type Lease, leaseIdOf } from "./leases.ts";
-import { checkNamed, keyRange, type Range } from "./ranges.ts";
+import { checkDeleted, keyRange, type Range } from "./ranges.ts";
 import { Entry, type Key, keyBytes, type Value, valueBytes } from "./values.ts";
 
 /** A comparison on one key. All of its properties must hold. */
@@ -107,7 +107,7 @@ export function requestOf(step: Step, namespace: Uint8Array): Init<RequestOp> {
   if ("getAll" in step) return { requestRange: keyRange(step.getAll, namespace) };
   if ("delete" in step) return { requestDeleteRange: { key: at(step.delete) } };
   if ("deleteAll" in step) {
-    checkNamed(step.deleteAll);
+    checkDeleted(step.deleteAll);
     return { requestDeleteRange: keyRange(step.deleteAll, namespace) };
   }
   const { put, value, lease } = step;

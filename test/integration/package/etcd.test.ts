@@ -34,7 +34,7 @@ describe.each(transports)("on $transport", ({ transport }) => {
     etcd.close();
     await server.stop();
   });
-  beforeEach(() => etcd.deleteAll({ prefix: "" }));
+  beforeEach(() => etcd.deleteAll({ from: "" }));
 
   describe("values", () => {
     test("are text, bytes or JSON, and come back as what they were", async () => {

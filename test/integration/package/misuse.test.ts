@@ -81,6 +81,8 @@ test.each<[string, () => unknown]>([
   ],
   ["`to` is undefined", () => etcd.auth.allow("r", "read", { from: "a", to: undefined })],
   ["name a prefix", () => etcd.deleteAll({})],
+  ["the prefix is empty", () => etcd.deleteAll({ prefix: "" })],
+  ["the prefix is empty", () => etcd.transaction({ do: [{ deleteAll: { prefix: Buffer.of() } }] })],
   ["with lease, timeoutMs, signal, not 30", () => etcd.put("a", 1, js(30))],
   ["`onlyIfAbsent`", () => etcd.put("a", 1, js({ onlyIfAbsent: true }))],
   ["did you mean `timeoutMs`?", () => etcd.lock("l", js({ timeout: 0 }))],
