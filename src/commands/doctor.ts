@@ -65,6 +65,8 @@ async function run(call: Call): Promise<number> {
   const { values, terminal } = call;
   const [from, scans] = [values.text("from"), values.bool("scan")];
   const tools = await import("../doctor/index.ts");
+  for (const flag of ["bundle", "html"] as const)
+    if (values.text(flag) !== "") await orUnknown(tools.rejectOtherFile(flag, values.text(flag)));
   const isBundle = from !== "" && !tools.isBackupLocation(from);
   if (isBundle && scans) throw badArguments("--scan needs a cluster, so it excludes --from");
   const session = await orUnknown(openSession(call, { ignoresCurrentContext: isBundle }));

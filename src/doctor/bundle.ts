@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { createReadStream } from "node:fs";
+import { createReadStream, statSync } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { ShapeError } from "../base/json-shape.ts";
 import { fileText } from "../base/text-encoding.ts";
@@ -37,4 +37,20 @@ export async function readBundle(path: string): Promise<Facts> {
     // The parser's message would quote the file, which may be one with secrets.
     throw wrong(error instanceof ShapeError ? error.message : "it is not valid JSON");
   }
+}
+
+/** How the file of each flag begins. */
+const BEGINNINGS = { bundle: '{\n  "format": ', html: "<!doctype html>" } as const;
+
+/**
+ * A slip such as `--bundle backup.db` for `--from backup.db` must not cost that file.
+ * @throws if the path has a file with contents that this flag has not written
+ */
+export async function rejectOtherFile(flag: keyof typeof BEGINNINGS, path: string): Promise<void> {
+  const found = statSync(path, { throwIfNoEntry: false });
+  if (found?.isFile() !== true || found.size === 0) return;
+  const beginning = BEGINNINGS[flag];
+  const bytes = await buffer(createReadStream(path, { end: beginning.length - 1 }));
+  if (bytes.toString() === beginning) return;
+  throw new Error(`${path} exists, and is no file of doctor --${flag}; name a new file`);
 }
