@@ -149,7 +149,9 @@ test.each(["name", "URL", "name and URL"])(
 test("with a majority of the directories, nothing is missing", async () => {
   for (const at of [0, 2]) await makeMember(at, 3, ["new1"]);
   const said = await succeed("recover D/n0 D/n2 --data-dir D/made");
-  expect(said).toContain("\nNo acknowledged write is missing.\n");
+  expect(said).toContain(
+    "\nNo acknowledged write is missing, unless a directory is an older copy of its member's.\n",
+  );
   expect(said).toContain("\nThese directories are a quorum: ");
 });
 
@@ -264,7 +266,7 @@ test("the store of one member is continued with the WAL of another", async () =>
   const said = await succeed("recover D/n0 D/n1 D/n2 --data-dir D/made");
   expect(said).toContain(
     "Used the store D/n2/member/snap/store.lmdb/data.mdb, up to entry 3.\n" +
-      "Applied entries 4 to 5 of D/n0/member/wal.\nNo acknowledged write is missing.\n",
+      "Applied entries 4 to 5 of D/n0/member/wal.\nNo acknowledged write is missing, unless a directory is an older copy of its member's.\n",
   );
   expect(said).not.toContain("are a quorum");
   expect(await newKeysIn("D/made")).toEqual(["new1", "new2"]);

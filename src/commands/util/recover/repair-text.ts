@@ -99,7 +99,7 @@ export function lossText(repair: Repair, salvaged: Salvaged | undefined): string
   else
     lines.push(
       isExact
-        ? "No acknowledged write is missing."
+        ? "No acknowledged write is missing, unless a directory is an older copy of its member's."
         : "Otherwise, all acknowledged writes were applied.",
     );
   for (const { run, from } of dropped) {
