@@ -15,14 +15,19 @@ const FORCED =
   "the start refuses --force-new-cluster if this member forms a quorum with those that run, or, except under the name etcd, if its last start " +
   "had the flag too and the cluster has other voters: remove the flag unless they are lost";
 
+interface Examination {
+  readonly found: readonly PreflightFinding[];
+  readonly isPreflight?: boolean;
+}
+
 /** What only this machine and its peers show. */
-async function examine(config: ServerConfig): Promise<readonly PreflightFinding[]> {
+async function examine(config: ServerConfig): Promise<Examination> {
   try {
     requireServerPlatform();
   } catch (error) {
-    return [{ level: "problem", text: errorText(error) }];
+    return { found: [{ level: "problem", text: errorText(error) }] };
   }
-  const { certificateFindings, migrationFindings, startProblems } = await import(
+  const { certificateFindings, isMigration, migrationFindings, startProblems } = await import(
     "../../server/assembly/index.ts"
   );
   const problems = await startProblems(config);
@@ -30,12 +35,13 @@ async function examine(config: ServerConfig): Promise<readonly PreflightFinding[
   const migration = await migrationFindings(config).catch((error: unknown): PreflightFinding[] => [
     { level: "warning", text: `the checks for a migration from etcd failed: ${errorText(error)}` },
   ]);
-  return [
+  const found = [
     ...migration,
     ...(config.forceNewCluster ? [{ level: "warning", text: FORCED } as const] : []),
     ...certificateFindings(config),
     ...problems.map((text) => ({ level: "problem", text }) as const),
   ];
+  return { found, isPreflight: problems.length === 0 && isMigration(config) };
 }
 
 /** Prints the configuration and its errors; returns the exit code that a start would have. */
@@ -44,14 +50,15 @@ export async function answerConfigQuestion(
   output: { write(text: string): unknown },
 ): Promise<number> {
   const { rows, config } = report;
-  const found = config === undefined ? [] : await examine(config);
+  const { found, isPreflight }: Examination = config ? await examine(config) : { found: [] };
   const texts = (wanted: PreflightFinding["level"]): string[] =>
     found.filter(({ level }) => level === wanted).map(({ text }) => text);
   const warnings = [...report.warnings, ...texts("warning")];
   const problems = [...report.problems, ...texts("problem")];
   const verdict = problems.length === 0 ? "The server would start." : "The server would not start.";
   const parts = [
-    ...table(rows),
+    // Before a migration, the defaults would push the findings off the screen.
+    ...table(isPreflight ? rows.filter(({ source }) => source !== "default") : rows),
     "",
     ...texts("note").map((note) => `Note: ${note}`),
     ...warnings.map((warning) => `Warning: ${warning}`),

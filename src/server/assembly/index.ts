@@ -22,7 +22,7 @@ export type { Load } from "../jobs/index.ts";
 export { certificateFindings } from "./certificate-findings.ts";
 export { type RunningEtcd, startEtcd, systemPlatform } from "./etcd.ts";
 export { memoryBudget } from "./memory-budget.ts";
-export { migrationFindings, type PreflightFinding } from "./migration-preflight.ts";
+export { isMigration, migrationFindings, type PreflightFinding } from "./migration-preflight.ts";
 export { exposureProblem } from "./observer/exposure.ts";
 export { configuredPeerClient } from "./ports.ts";
 export { startProblems } from "./start-problems.ts";

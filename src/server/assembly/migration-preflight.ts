@@ -38,10 +38,10 @@ const SPACE_FACTOR = 3;
 const STORE_FACTOR = 2;
 /** The end of a lease needs at most this multiple of the bytes that its keys take in the database. */
 const LEASE_MEMORY_FACTOR = 12;
-const SANDBOX =
-  "this check does not see the service's sandbox: etcdx does not run under systemd's MemoryDenyWriteExecute=yes, " +
-  "a SystemCallFilter= without @aio or @ipc, or a NoExecPaths= that covers its directory, the shell or the " +
-  "system's libraries, and saves no backups under InaccessiblePaths=/proc; see docs/migration.md#hardened-units";
+/** What no check can see. */
+const unchecked = ({ goDatabase }: DataPaths): string =>
+  `after the migration there is no ${goDatabase}, and this check sees neither the scripts and backup agents ` +
+  "that use it, nor the service's sandbox: read docs/migration.md from Hardened units on";
 
 export interface PreflightFinding {
   readonly level: "note" | "warning" | "problem";
@@ -56,19 +56,16 @@ export interface PeerFacts {
   readonly versions: { readonly server: string; readonly cluster: string } | undefined;
 }
 
+/** Whether the next start would import a database of etcd. */
+export function isMigration({ dataDir, walDir }: ServerConfig): boolean {
+  return isGoDataDirectory(new NodeDisk(), dataPaths(dataDir, walDir));
+}
+
 /** Empty unless the next start would import a database of etcd, or join a cluster. */
 export async function migrationFindings(config: ServerConfig): Promise<PreflightFinding[]> {
   const paths = dataPaths(config.dataDir, config.walDir);
-  if (!isGoDataDirectory(new NodeDisk(), paths))
-    return existsSync(paths.wal) ? [] : joinFindings(config);
+  if (!isMigration(config)) return existsSync(paths.wal) ? [] : joinFindings(config);
   const { usedBytes, limitBytes } = diskSpace(paths.snap);
-  const tools =
-    `after the migration there is no ${paths.goDatabase}: backup scripts and agents that read it, ` +
-    "such as Gardener's etcd-backup-restore, stop working, and a rollback needs etcdx util export";
-  const startScripts =
-    "a start script that tests for member/snap/db, as those of HyperShift and k0smotron do, takes this " +
-    "member for empty at its second start, and may remove it: test for member/wal instead; RKE2 opens " +
-    "the directory with its built-in etcd, and cannot be migrated";
   const peers = config.forceNewCluster ? [] : await askPeers(config);
   const releases = peers.map(releaseOf);
   // A single member matters too: the import applies the end of etcd's WAL.
@@ -90,9 +87,7 @@ export async function migrationFindings(config: ServerConfig): Promise<Preflight
     ...peerFindings(peers, config.clusterVersionMax),
     ...refusals.flatMap((text): PreflightFinding[] => (text ? [{ level: "problem", text }] : [])),
     ...differences.map((text): PreflightFinding => ({ level: "warning", text })),
-    { level: "warning", text: SANDBOX },
-    { level: "warning", text: startScripts },
-    { level: "warning", text: tools },
+    { level: "warning", text: unchecked(paths) },
   ];
 }
 
