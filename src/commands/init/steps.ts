@@ -137,6 +137,12 @@ export function contextText(cluster: ClusterDirectory): string {
   return `Once it runs, save it under a name: etcdx ctl context add NAME --client-config=${file}\n`;
 }
 
+/** A context has a copy of the client file, and so the endpoints of that time. */
+function staleContextText(cluster: ClusterDirectory): string {
+  const file = pathIn(cluster, ADMIN, CLIENT_FILE);
+  return `If a context names this cluster, update it: etcdx ctl context add NAME --replace --client-config=${file}\n`;
+}
+
 export function addedMemberText(cluster: ClusterDirectory, member: Member): string {
   const others = cluster.members.filter(({ name }) => name !== member.name);
   const steps = numbered([
@@ -150,7 +156,7 @@ export function addedMemberText(cluster: ClusterDirectory, member: Member): stri
     untilHealthy(cluster),
   ]);
   const created = `Created ${pathIn(cluster, member.name)}, and listed ${member.name}`;
-  return `${created} in the files of all members and clients.\n${steps}`;
+  return `${created} in the files of all members and clients.\n${steps}\n${staleContextText(cluster)}`;
 }
 
 export function removedMemberText(cluster: ClusterDirectory, member: Member): string {
@@ -163,7 +169,7 @@ export function removedMemberText(cluster: ClusterDirectory, member: Member): st
   return `Removed ${member.name} from the files of all members and clients.
 ${steps}
 Its certificates stay valid: delete ${pathIn(cluster, member.name)}, and the keys on its machine.
-`;
+${staleContextText(cluster)}`;
 }
 
 export function addedClientText(cluster: ClusterDirectory, user: string, { path }: Holder): string {
