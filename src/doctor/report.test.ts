@@ -68,3 +68,12 @@ test("the reason why no check could run comes before their names", () => {
   expect(reportText(diagnose(facts))).toMatch(/^UNKNOWN: .*\n {2}the login needs a quorum\n\n/);
   expect(reportHtml(facts, diagnose(facts))).toContain("</h1><p>the login needs a quorum</p>");
 });
+
+test("all that could not be checked at members that are down is one line", () => {
+  const facts = healthyFacts();
+  const down = { state: "down", status: undefined, metrics: undefined } as const;
+  const members = facts.members.map((each, at) => (at < 2 ? { ...each, ...down } : each));
+  expect(reportText(diagnose({ ...facts, members })).match(/^Unknown.*/gm)).toEqual([
+    "Unknown: not checked at n1, n2 (no response)",
+  ]);
+});

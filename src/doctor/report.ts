@@ -48,12 +48,14 @@ export function headline(diagnosis: Diagnosis): string {
 
 /**
  * The checks that have not run everywhere, one line for each reason.
- * @param isBrief whether the skipped ones share one line, without their reasons
+ * @param isBrief whether the skipped ones share one line, without their reasons, and so do those of silent members
  */
 export function gapLines(checks: readonly CheckResult[], isBrief = false): string[] {
-  const gaps = checks.flatMap(({ check, notChecked }) =>
+  const all = checks.flatMap(({ check, notChecked }) =>
     notChecked.map((gap) => ({ ...gap, check })),
   );
+  const gaps = all.filter(({ silentMembers }) => !isBrief || silentMembers === undefined);
+  const silent = new Set(isBrief ? all.flatMap(({ silentMembers = [] }) => silentMembers) : []);
   const linesOf = (label: string): string[] => {
     const some = gaps.filter(({ status }) => status === label.toLowerCase());
     return [...Map.groupBy(some, ({ reason }) => reason)].map(
@@ -66,6 +68,7 @@ export function gapLines(checks: readonly CheckResult[], isBrief = false): strin
   const skipped = checks.filter(({ status }) => status === "skipped").map(({ check }) => check);
   const brief = skipped.length > 0 ? [`Skipped: ${skipped.join(", ")} (-w yaml says why)`] : [];
   return [
+    ...(silent.size > 0 ? [`Unknown: not checked at ${[...silent].join(", ")} (no response)`] : []),
     ...linesOf("Unknown"),
     ...(isBrief ? brief : linesOf("Skipped")),
     ...(passed.length === 0 ? [] : [`Passed: ${passed.join(", ")}`]),

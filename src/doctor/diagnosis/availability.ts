@@ -23,6 +23,7 @@ import {
   skipped,
   spareVoters,
   unknown,
+  unknownAt,
   votersOf,
 } from "./finding.ts";
 
@@ -167,7 +168,7 @@ export const givenEndpoints: Rule = (facts) =>
       if (!problem && !isStranger) return PASSED;
       const member = problem ? memberOf(facts, advertiser) : undefined;
       if (member && (isMissing(member) || hangs(facts, member)))
-        return unknown(`no status from ${member.name}`);
+        return unknownAt([member], `no status from ${member.name}`);
       // An endpoint that nobody advertises can be another name of a member that does not respond.
       const owners = member ? [member] : facts.members.filter(isUnreachable);
       const unmatched = problem ? unmatchedOf(facts) : [];
@@ -193,7 +194,7 @@ export const quorum: Rule = (facts) => {
   const voters = votersOf(facts);
   const missing = voters.filter(isMissing);
   if (missing.length > 0 && missing.every((member) => isBlocked(facts, member)))
-    return unknown(`no status from ${namesOf(missing)}`);
+    return unknownAt(missing, `no status from ${namesOf(missing)}`);
   const count = `${voters.length - missing.length} of ${voters.length} voters run`;
   if (spareVoters(facts) < 0) {
     return {
@@ -224,7 +225,7 @@ export const members: Rule = (facts) =>
   facts.members.map((member): Outcome => {
     const { name, state, problem, peerUrl, clientUrls = [] } = member;
     const remove = `etcdx ctl member remove ${shellWord(member.id)}`;
-    if (isBlocked(facts, member)) return unknown(`no status from ${name}`);
+    if (isBlocked(facts, member)) return unknownAt([member], `no status from ${name}`);
     if (state === "unstarted") {
       return {
         severity: "warning",

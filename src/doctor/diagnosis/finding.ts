@@ -33,10 +33,17 @@ export interface NotChecked {
   /** `unknown`: facts are missing. `skipped`: the rule does not apply, or was not requested. */
   readonly status: "unknown" | "skipped";
   readonly reason: string;
+  /** The members whose silence is the whole reason. */
+  readonly silentMembers?: readonly string[];
 }
 
 export const PASSED = "passed";
 export const unknown = (reason: string): NotChecked => ({ status: "unknown", reason });
+/** `unknown` for facts that these members have not given. */
+export const unknownAt = (members: readonly MemberFacts[], reason: string): NotChecked =>
+  members.some(isUp)
+    ? unknown(reason)
+    : { ...unknown(reason), silentMembers: members.map(({ name }) => name) };
 export const skipped = (reason: string): NotChecked => ({ status: "skipped", reason });
 
 export type Outcome = typeof PASSED | DoctorFinding | NotChecked;
@@ -117,6 +124,6 @@ export function eachWith<Field extends "status" | "metrics">(
       ? "; --metrics-endpoints can name another port, as http://HOST:PORT"
       : "";
     const reason = `no ${field} from ${namesOf(missing)}${hint}`;
-    return missing.length === 0 ? outcomes : [...outcomes, unknown(reason)];
+    return missing.length === 0 ? outcomes : [...outcomes, unknownAt(missing, reason)];
   };
 }

@@ -6,7 +6,7 @@ import { bytesText, countText, spanText } from "../../base/quantity-text.ts";
 import { plannedDiskBytes } from "../../base/space.ts";
 import { isSilent } from "./availability.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
-import { isEtcd, isUp, namesOf, PASSED, type Rule, skipped, unknown } from "./finding.ts";
+import { isEtcd, isUp, namesOf, PASSED, type Rule, skipped, unknownAt } from "./finding.ts";
 import { unpatchedPeerProblem } from "./mixed-cluster.ts";
 import { hashes } from "./storage.ts";
 
@@ -121,8 +121,8 @@ const SUMMARIES = {
 export const migration: Rule = (facts) => {
   const upstream = facts.members.filter(isEtcd);
   if (upstream.length === 0) {
-    if (facts.members.some(({ metrics, isObserver }) => metrics === undefined && !isObserver))
-      return unknown("not every member shows which program it runs");
+    const hidden = facts.members.filter(({ metrics, isObserver }) => !metrics && !isObserver);
+    if (hidden.length > 0) return unknownAt(hidden, "not every member shows which program it runs");
     return skipped("no member runs etcd");
   }
   // Most owners of an etcd plan no migration.

@@ -93,7 +93,7 @@ export const timelines = eachEtcdx(NO_BACKUPS, (metrics) => {
     summary: "has backups of another timeline next to its own",
     evidence: "a restore of the latest state would be refused, or would use the other timeline",
     advice:
-      "After a restore or a recovery, this ends within six backup intervals. Otherwise the disks were rolled back, " +
+      "It has backups of another timeline next to its own. After a restore or a recovery, this ends within six backup intervals. Otherwise the disks were rolled back, " +
       "or another cluster has used its --backup-dir or --backup-to. List the timelines of both:",
     page: "alerts.md#etcdbackuptimelineambiguous",
   };
