@@ -22,4 +22,18 @@ export {
   type InitialMember,
 } from "./identity.ts";
 export { positionInLog } from "./log-position.ts";
-export { isMarkedOutvoted, OUTVOTED_TEXT, outvotedError } from "./outvoted.ts";
+export {
+  type MemberFiles,
+  markCorruption,
+  markForced,
+  markLostEntries,
+  markRejoining,
+  markRunning,
+  memberFilePath,
+  readMemberFiles,
+  recordRejoin,
+  removeMemberFile,
+  writeFingerprintFile,
+  writeLastCorruption,
+} from "./member-files.ts";
+export { OUTVOTED_TEXT, outvotedError } from "./outvoted.ts";

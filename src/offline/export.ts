@@ -7,7 +7,7 @@ import { QUOTA_BYTES_DEFAULT } from "../core/quota/index.ts";
 import { Wal } from "../core/wal/index.ts";
 import { describeFailure, type Spelling } from "../member/conversion/describe-failure.ts";
 import { StoppedError } from "../member/conversion/work-thread.ts";
-import { type DataPaths, dataPaths, isMarkedOutvoted, OUTVOTED_TEXT } from "../member/index.ts";
+import { type DataPaths, dataPaths, OUTVOTED_TEXT, readMemberFiles } from "../member/index.ts";
 import { lockMemberDirectory } from "../platform/data-directory-lock.ts";
 import { type BuildHooks, buildInWorker } from "./build/build-in-worker.ts";
 import { membersIn } from "./build/store-database.ts";
@@ -100,7 +100,7 @@ function checkSource(disk: Disk, from: DataPaths, { dataDir, isWithoutLog }: Exp
   }
   requireOneState(disk, from);
   // etcd would serve them.
-  if (isMarkedOutvoted(disk, from.member))
+  if (readMemberFiles(disk, from).corruption?.kind === "contradicted")
     throw new OperatingError(`the keys in ${dataDir} ${OUTVOTED_TEXT}; ${REMEDY_OUTVOTED}`);
   if (isWithoutLog || Wal.exists(disk, from.wal)) return;
   throw new OperatingError(

@@ -26,5 +26,11 @@ export {
 } from "./repair-plan.ts";
 export { isSameFingerprint, restoredClusterId } from "./restore.ts";
 export { isReplaced, startupStep } from "./startup.ts";
-export type { InitialCluster, LocalData, PeerReport, StartupStep } from "./startup-view.ts";
+export type {
+  InitialCluster,
+  LocalData,
+  PeerReport,
+  StartMarkers,
+  StartupStep,
+} from "./startup-view.ts";
 export { needsWholeCheck } from "./store-check.ts";

@@ -4,6 +4,17 @@
 
 import type { Member } from "../membership/index.ts";
 
+/** What earlier runs have left that can forbid a start. */
+export interface StartMarkers {
+  /**
+   * Says why, if the member has lost entries that it had acknowledged. The cluster would accept it again
+   * after a change of its leader, but a vote before that could elect a leader without those entries.
+   */
+  readonly lostEntries: string | undefined;
+  /** Present once the member has begun to give up its ID. Earlier releases recorded no cluster ID. */
+  readonly rejoining: { readonly clusterId: bigint | undefined } | undefined;
+}
+
 /** The contents of the member's own directories. */
 export interface LocalData {
   /** `incomplete`: the WAL or the store is missing or corrupt, or the WAL has lost acknowledged entries. */
@@ -16,8 +27,7 @@ export interface LocalData {
   readonly storedMemberIds: readonly bigint[];
   /** The other voters in an incomplete member's store. The flags of a grown cluster may not name them. */
   readonly storedVoters?: readonly Member[];
-  /** Present once this member has begun to replace itself. Earlier releases recorded no cluster ID. */
-  readonly marker: { readonly clusterId: bigint | undefined } | undefined;
+  readonly marker: StartMarkers["rejoining"];
   /** The IDs that its latest rejoins gave this member. */
   readonly rejoinedIds: readonly bigint[];
   /** Looked up only for an empty member; `unknown` while the backup directory does not respond. */

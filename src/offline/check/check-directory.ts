@@ -8,7 +8,7 @@ import { CorruptionError, type LmdbFile } from "../../core/backend/index.ts";
 import { parseDatabaseFileName } from "../../core/snap/index.ts";
 import { completeLog } from "../../core/wal/index.ts";
 import { checkDerivedTables } from "../../member/conversion/index.ts";
-import { isMarkedOutvoted, OUTVOTED_TEXT } from "../../member/index.ts";
+import { OUTVOTED_TEXT, readMemberFiles } from "../../member/index.ts";
 import { attempt } from "../disk-problem.ts";
 import { Findings, REMEDY_OUTVOTED, REMEDY_RESTORE, remedyFor } from "../finding.ts";
 import { MissingRows } from "../salvage/missing-rows.ts";
@@ -64,7 +64,8 @@ export async function checkDirectory(where: WalLocation): Promise<DirectoryCheck
   const store = await checkStore(disk, snap, { survey, newest, received }, findings);
   if (
     store !== undefined &&
-    readable(findings, member, () => attempt(() => isMarkedOutvoted(disk, member)))
+    readable(findings, member, () => attempt(() => readMemberFiles(disk, { member })))?.corruption
+      ?.kind === "contradicted"
   )
     findings.error(store.path, `its keys ${OUTVOTED_TEXT}`, REMEDY_OUTVOTED);
   return { findings, survey, store };

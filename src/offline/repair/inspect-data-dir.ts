@@ -18,9 +18,10 @@ import { checkDerivedTables } from "../../member/conversion/index.ts";
 import {
   branchPointPath,
   dataPaths,
-  isMarkedOutvoted,
+  type MemberFiles,
   OUTVOTED_TEXT,
   readBranchPoint,
+  readMemberFiles,
 } from "../../member/index.ts";
 import { bigEndian } from "../check/check-position.ts";
 import {
@@ -89,11 +90,11 @@ export async function inspectDataDir({ disk, dataDir, walDir }: WalLocation): Pr
   await refuseRunning(places, segments);
   const survey = segments.length > 0 ? surveyWal(disk, places.wal, segments, findings) : undefined;
   const { runs, hasEnd } = survey ? readRuns(disk, paths.wal) : { runs: [], hasEnd: false };
-  const stores = await storesIn(disk, paths.snap, findings);
+  const files = readMemberFiles(disk, paths, { isLenient: true });
+  const stores = await storesIn(disk, paths.snap, files, findings);
   const last = runs.at(-1);
   const hasForgotten =
-    disk.stat(join(paths.member, "lost-entries")) !== undefined ||
-    stores.some(({ index }) => index > (last?.last ?? 0));
+    files.lostEntries !== undefined || stores.some(({ index }) => index > (last?.last ?? 0));
   return {
     dataDir,
     stores,
@@ -101,7 +102,7 @@ export async function inspectDataDir({ disk, dataDir, walDir }: WalLocation): Pr
     last: [...stores, ...runs.map(endOf)].sort(compareEnds).at(-1),
     end: hasEnd && !hasForgotten && last !== undefined ? endOf(last) : undefined,
     identity: survey?.log.metadata,
-    initialFingerprint: matchIn(disk, join(paths.member, "origin"), /^\S+ \S+ ([0-9a-f.]+)$/),
+    initialFingerprint: files.fingerprint?.initialFingerprint,
     timelineId: matchIn(disk, join(paths.member, "history"), /^([\w.]+)$/),
     isForked:
       unlessUnreadable(() => readBranchPoint(disk, branchPointPath(paths)))?.cause === "forked",
@@ -117,20 +118,25 @@ function matchIn(disk: Disk, path: string, pattern: RegExp): string | undefined 
   return pattern.exec(line?.trim() ?? "")?.[1];
 }
 
-async function storesIn(disk: Disk, snap: string, findings: Findings): Promise<FoundStore[]> {
+async function storesIn(
+  disk: Disk,
+  snap: string,
+  { corruption }: MemberFiles,
+  findings: Findings,
+): Promise<FoundStore[]> {
   const own = attempt(() => storeFileIn(disk, snap));
   if (own === undefined) findings.error(snap, "the store is missing", "");
   const received = (attempt(() => disk.list(snap)) ?? []).flatMap((name) => {
     if (name.endsWith(".snap.db")) return join(snap, name);
     return name.startsWith("store.received-") ? join(snap, name, "data.mdb") : [];
   });
-  const isOutvoted = unlessUnreadable(() => isMarkedOutvoted(disk, join(snap, "..")));
+  const isOutvoted = corruption?.kind === "contradicted";
   const stores: FoundStore[] = [];
   for (const path of own === undefined ? received : [own, ...received]) {
     const count = stores.length;
     await withStoreFile(disk, path, findings, "all-pages", async (store) => {
       const file = store.lmdb?.file;
-      const isSuspect = file !== undefined && isUnproven(disk, snap, file);
+      const isSuspect = file !== undefined && (corruption !== undefined || isUnproven(file));
       if (isSuspect && withSalvageReader(disk, path, hasGaps) === true)
         return findings.error(path, "a row cannot be decoded", "");
       const outvoted = isOutvoted && path === own ? `its keys ${OUTVOTED_TEXT}` : undefined;
@@ -160,9 +166,8 @@ function positionOf({ path, get, each }: Pick<StoreRows, "path" | "get" | "each"
 }
 
 /** Whether a store has not passed a scrub with checksums. Only then are its rows examined, which is slow. */
-function isUnproven(disk: Disk, snap: string, file: DiskFile): boolean {
-  const isMarked = disk.stat(join(snap, "..", "corrupt")) !== undefined;
-  return isMarked || storedState(file).checksums?.isComplete !== true;
+function isUnproven(file: DiskFile): boolean {
+  return storedState(file).checksums?.isComplete !== true;
 }
 
 function hasGaps(reader: SalvageReader): boolean {

@@ -5,15 +5,13 @@ import { ETCD_VERSION, withoutPatch } from "../../api/versions.ts";
 import type { Member } from "../../core/membership/index.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
 import type { RepairView } from "../../core/startup/index.ts";
-import { OUTVOTED_TEXT, outvotedError } from "../../member/index.ts";
 import {
-  CORRECTED_TEXT,
-  lastCorruption,
-  markCorrupt,
-  recordCorruption,
-  rejoinedIds,
-  removeMarker,
-} from "../bootstrap/index.ts";
+  OUTVOTED_TEXT,
+  outvotedError,
+  readMemberFiles,
+  removeMemberFile,
+} from "../../member/index.ts";
+import { CORRECTED_TEXT, markCorrupt, recordCorruption } from "../bootstrap/index.ts";
 import {
   CorruptionCheck,
   isContradicted,
@@ -37,14 +35,14 @@ const OUTVOTED_UNHEALTHY_TEXT = `requests fail because the keys of this member $
 export function watchStore(assembly: Assembly): Scrubber {
   const { config, backend, member, engines, metrics, disk, paths, clock, logger } = assembly;
   backend.onCorruption((corruption) => member.fail(corruption));
-  let last = lastCorruption(disk, paths);
+  let last = readMemberFiles(disk, paths).lastCorruption;
   const { failedReads } = member.loop;
   let hasFound = false;
   const repair = storeRepair(assembly, () => {
     failedReads.hasFailed = false;
     if (!hasFound) return;
     hasFound = false;
-    removeMarker(disk, paths, "corrupt");
+    removeMemberFile(disk, paths, "corrupt");
     logger.log("info", CALLER, "the corrupt page of the store is not used any more");
   });
   failedReads.onDiskError = () => repair.begin();
@@ -52,7 +50,7 @@ export function watchStore(assembly: Assembly): Scrubber {
   backend.onFinding((finding) => {
     const error = markCorrupt(disk, paths, finding, logger)?.message;
     logger.log("error", CALLER, "found corruption in the store", { error });
-    last = lastCorruption(disk, paths) ?? {
+    last = readMemberFiles(disk, paths).lastCorruption ?? {
       timeMs: clock.unixMs(),
       file: paths.storeFile,
       problem: "",
@@ -66,7 +64,7 @@ export function watchStore(assembly: Assembly): Scrubber {
   const repaired = (text: string, pages: readonly number[]): void => {
     logger.log("error", CALLER, text, { path: paths.storeFile, pages: pages.join() });
     recordCorruption(disk, paths, new Error(text));
-    last = lastCorruption(disk, paths);
+    last = readMemberFiles(disk, paths).lastCorruption;
   };
   backend.correctBits({
     // The other one of two members is no quorum.
@@ -115,7 +113,7 @@ function storeRepair(assembly: Assembly, ended: () => void): StoreRepair {
       members,
       isCorrupt,
       mayRejoin: config.rejoin,
-      rejoinedIds: rejoinedIds(disk, paths),
+      rejoinedIds: readMemberFiles(disk, paths).rejoinedIds,
       unixSeconds: clock.unixMs() / 1000,
     };
   };

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { crc32c } from "../../base/crc32c.ts";
-import { readFingerprintFile, writeFingerprintFile } from "../bootstrap/index.ts";
+import { readMemberFiles, writeFingerprintFile } from "../../member/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Engines } from "./engines.ts";
 
@@ -22,7 +22,7 @@ export function memberFingerprint({
   engines,
 }: MemberBase): string | undefined {
   const { identity, storage } = state;
-  const recorded = readFingerprintFile(disk, paths);
+  const recorded = readMemberFiles(disk, paths).fingerprint;
   if (recorded !== undefined && isDeepStrictEqual(recorded.identity, identity))
     return recorded.initialFingerprint;
   const isInitial = storage.term(storage.lastIndex()) === INITIAL_TERM;

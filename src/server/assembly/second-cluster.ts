@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { formatId } from "../../core/membership/index.ts";
+import { markLostEntries } from "../../member/index.ts";
 import { createHostLookup } from "../../platform/host-lookup.ts";
-import { writeMarker } from "../bootstrap/index.ts";
 import { FormerCluster, fetchStrangersCluster, memberAt } from "../peers/index.ts";
 import type { MemberBase } from "./base.ts";
 
@@ -39,7 +39,7 @@ export function watchForFormerCluster(base: MemberBase): FormerCluster | undefin
         `--rejoin --initial-cluster-state=existing --initial-cluster=${list.join()}; to keep the new ` +
         "cluster instead, stop the old members, and start once with --force-new-cluster";
       // The marker keeps a supervisor's restart from serving.
-      writeMarker(disk, paths, "lost-entries", text);
+      markLostEntries(disk, paths, text);
       failed(new Error(text));
     },
   });

@@ -8,12 +8,10 @@ import { durationText } from "../../base/duration-text.ts";
 import { CorruptionError, openMemoryBackend } from "../../core/backend/index.ts";
 import { needsWholeCheck } from "../../core/startup/index.ts";
 import { WalError, type WalOptions } from "../../core/wal/index.ts";
-import { OUTVOTED_TEXT, outvotedError } from "../../member/index.ts";
+import { outvotedError, readMemberFiles, removeMemberFile } from "../../member/index.ts";
 import { rescue } from "./check-position.ts";
 import { checkStore, type StoredState } from "./check-store.ts";
-import { crashCount, resetCrashCount } from "./crash-count.ts";
 import { CorruptDataDirError, type DataPaths } from "./data-dir.ts";
-import { markerText, removeMarker } from "./marker-files.ts";
 import { checkVersions, logStart, type OpenedLog, openLog } from "./member-state.ts";
 
 const CALLER = "bootstrap/check-data.ts";
@@ -60,15 +58,15 @@ function examineStore(
   { mayRejoin, toleratesCorruption, forceNewCluster, logger }: CheckDataOptions,
 ): StoredState | undefined {
   if (toleratesCorruption === true) return checkStore(disk, paths);
-  const report = markerText(disk, paths, "corrupt");
+  const { corruption, crashes } = readMemberFiles(disk, paths);
+  const report = corruption?.report;
   // No check of its own pages can refute this. A forced start ends it, unless that is refused.
-  const isOutvoted = report?.includes(OUTVOTED_TEXT) === true;
+  const isOutvoted = corruption?.kind === "contradicted";
   if (isOutvoted && forceNewCluster !== true)
-    throw new CorruptDataDirError(report, { cause: outvotedError() });
+    throw new CorruptDataDirError(corruption.report, { cause: outvotedError() });
   if (report !== undefined && mayRejoin) {
     throw new CorruptDataDirError(report, { cause: new CorruptionError(report) });
   }
-  const crashes = crashCount(disk, paths);
   const storeBytes = crashes === 0 ? 0 : (disk.stat(paths.storeFile)?.size ?? 0);
   const isSuspect = report !== undefined || needsWholeCheck(crashes, storeBytes);
   if (!isSuspect) return checkStore(disk, paths);
@@ -76,7 +74,7 @@ function examineStore(
   const stored = checkStore(disk, paths, report === undefined ? "pages" : "whole");
   const fields = { crashes, took: durationText(performance.now() - begunMs) };
   logger.log("info", CALLER, "checked the whole store after a failure; it is intact", fields);
-  if (!isOutvoted) removeMarker(disk, paths, "corrupt");
-  resetCrashCount(disk, paths);
+  if (!isOutvoted) removeMemberFile(disk, paths, "corrupt");
+  removeMemberFile(disk, paths, "running");
   return stored;
 }

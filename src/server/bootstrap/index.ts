@@ -17,18 +17,10 @@
  */
 
 export { checkStore } from "./check-store.ts";
-export {
-  CORRECTED_TEXT,
-  lastCorruption,
-  markCorrupt,
-  recordCorruption,
-} from "./corruption-record.ts";
-export { resetCrashCount } from "./crash-count.ts";
+export { CORRECTED_TEXT, markCorrupt, recordCorruption } from "./corruption-record.ts";
 export { checkKind, DataDirError, type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
 export { dnsMembers, registryMembers } from "./discovery/index.ts";
-export { readFingerprintFile, writeFingerprintFile } from "./fingerprint-file.ts";
 export { localData } from "./local-data.ts";
-export { removeMarker, writeMarker } from "./marker-files.ts";
 export type { FoundingOptions, Joining, MemberState } from "./member-state.ts";
 export {
   type BootstrapMode,
@@ -38,7 +30,6 @@ export {
 } from "./open-member.ts";
 export { type ArrivingState, installReceivedStore, receiveStore } from "./received-store.ts";
 export type { LocalDisk, Rejoining, StartPlan } from "./rejoin.ts";
-export { rejoinedIds } from "./rejoined-ids.ts";
 export {
   isAuthEnabled,
   isGoDataDirectory,

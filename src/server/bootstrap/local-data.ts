@@ -4,12 +4,9 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import { type Member, storedMembers } from "../../core/membership/index.ts";
 import type { LocalData } from "../../core/startup/index.ts";
 import { readMetadata, Wal } from "../../core/wal/index.ts";
-import { decodeMetadata } from "../../member/index.ts";
+import { decodeMetadata, readMemberFiles } from "../../member/index.ts";
 import { checkStore, isCorruptStore, memberIdsIn, type StoredState } from "./check-store.ts";
 import type { DataPaths } from "./data-dir.ts";
-import { readFingerprintFile } from "./fingerprint-file.ts";
-import { hasMarker, rejoinMarker } from "./marker-files.ts";
-import { rejoinedIds } from "./rejoined-ids.ts";
 
 /** What a start has learned of the data: nothing, that the last run reported corruption, or that it is corrupt. */
 export type KnownCorruption = "none" | "reported" | "proven";
@@ -23,20 +20,21 @@ export function localData(
   paths: DataPaths,
   corruption: KnownCorruption = "none",
 ): LocalData {
+  const files = readMemberFiles(disk, paths);
   const hasWal = Wal.exists(disk, paths.wal);
   const metadata = hasWal ? readMetadata(disk, paths.wal) : undefined;
   const stored = storedState(disk, paths);
   const isReadable = stored !== undefined && stored !== "corrupt";
   const hasStore = stored === "corrupt" || (isReadable && stored.boundary.consistentIndex > 0);
   const state = (): LocalData["state"] => {
-    if (corruption !== "none" || hasMarker(disk, paths, "lost-entries")) return "incomplete";
+    if (corruption !== "none" || files.lostEntries !== undefined) return "incomplete";
     if (hasWal) return "intact";
     return hasStore ? "incomplete" : "empty";
   };
   const identity = metadata
     ? decodeMetadata(metadata)
     : hasStore || hasWal
-      ? readFingerprintFile(disk, paths)?.identity
+      ? files.fingerprint?.identity
       : undefined;
   const needsPeers = isReadable && identity !== undefined && state() === "incomplete";
   return {
@@ -45,8 +43,8 @@ export function localData(
     identity,
     storedMemberIds: isReadable ? memberIdsIn(stored) : [],
     storedVoters: needsPeers ? otherVoters(stored, identity.memberId) : [],
-    marker: rejoinMarker(disk, paths),
-    rejoinedIds: rejoinedIds(disk, paths),
+    marker: files.rejoining,
+    rejoinedIds: files.rejoinedIds,
     hasBackups: false,
   };
 }

@@ -25,19 +25,16 @@ import { Wal } from "../../core/wal/index.ts";
 import {
   bootstrapCluster,
   encodeMetadata,
+  markLostEntries,
+  markRejoining,
   OUTVOTED_TEXT,
   outvotedError,
+  readMemberFiles,
+  removeMemberFile,
 } from "../../member/index.ts";
 import { checkData } from "./check-data.ts";
 import { markCorrupt } from "./corruption-record.ts";
 import { type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
-import {
-  markerText,
-  rejoinMarker,
-  removeMarker,
-  writeMarker,
-  writeRejoinMarker,
-} from "./marker-files.ts";
 import { type OpenedMember, type OpenMemberOptions, openMember } from "./open-member.ts";
 import { type LocalDisk, localDisk, type Rejoining, type StartPlan } from "./rejoin.ts";
 
@@ -212,7 +209,7 @@ test("a member that has lost entries starts again only without its cluster", asy
   const world = new World(join(tempDir(), "w"));
   const { disk, paths } = world;
   await world.start();
-  writeMarker(disk, paths, "lost-entries", "the data is too old");
+  markLostEntries(disk, paths, "the data is too old");
   await expect(world.open()).rejects.toThrow("the data is too old");
   const { backend, state } = await openMember(disk, paths, { ...PARTS, forceNewCluster: true });
   state.wal.close();
@@ -273,11 +270,11 @@ test("only a forced start forgets that a majority has other keys", async () => {
   expect(() => checkData(disk, paths, options)).toThrow(OUTVOTED_TEXT);
   // The WAL has every entry, but the store is not rebuilt from it.
   await world.start();
-  expect(markerText(disk, paths, "corrupt")).toContain(OUTVOTED_TEXT);
+  expect(readMemberFiles(disk, paths).corruption?.report).toContain(OUTVOTED_TEXT);
   const { backend, state } = await openMember(disk, paths, forced);
   state.wal.close();
   await backend.close();
-  expect(markerText(disk, paths, "corrupt")).toBeUndefined();
+  expect(readMemberFiles(disk, paths).corruption?.report).toBeUndefined();
 });
 
 const NEW_ID = 7n;
@@ -316,7 +313,7 @@ test.each([
     true,
     (world: World) => {
       world.writeLog();
-      writeMarker(world.disk, world.paths, "lost-entries", "the data is too old");
+      markLostEntries(world.disk, world.paths, "the data is too old");
     },
   ],
 ])(
@@ -341,7 +338,7 @@ test.each([
           const previous = dataPaths(join(world.paths.member, "previous"), undefined);
           expect(Wal.exists(world.disk, previous.wal)).toBe(hasOldData);
           // A member removes its marker when it serves. From then on it is like any other.
-          removeMarker(world.disk, world.paths, "rejoining");
+          removeMemberFile(world.disk, world.paths, "rejoining");
           expect(await world.start()).toEqual([0, "", true]);
         }),
       },
@@ -357,29 +354,11 @@ const resuming: Rejoining = { backupDir: undefined, plan: async () => ({ kind: "
 test("a member resumes despite its rejoin marker, but not with lost entries", async () => {
   const world = new World(join(tempDir(), "w"));
   const id = await world.rejoin(resuming);
-  writeRejoinMarker(world.disk, world.paths, 0xc1n);
+  markRejoining(world.disk, world.paths, 0xc1n);
   expect(await world.rejoin(resuming)).toBe(id);
   await expect(world.start()).rejects.toThrow("about to rejoin cluster c1");
-  writeMarker(world.disk, world.paths, "lost-entries", "the data is too old");
+  markLostEntries(world.disk, world.paths, "the data is too old");
   await expect(world.rejoin(resuming)).rejects.toThrow("the data is too old");
-});
-
-test("the marker of an earlier release has no cluster ID", async () => {
-  const { disk, paths } = new World(join(tempDir(), "w"));
-  prepareDataDir(disk, paths, silentLogger);
-  writeMarker(
-    disk,
-    paths,
-    "rejoining",
-    "this member was about to join its cluster again as a new one",
-  );
-  expect(rejoinMarker(disk, paths)).toEqual({ clusterId: undefined });
-  writeRejoinMarker(disk, paths, 0xc1n);
-  expect(rejoinMarker(disk, paths)).toEqual({ clusterId: 0xc1n });
-  // Releases since 0.2.0 parse these words.
-  expect(markerText(disk, paths, "rejoining")).toMatch(
-    /^this member was about to rejoin cluster c1 /,
-  );
 });
 
 test("other files in the WAL directory stop a rejoin before it changes the cluster", async () => {
@@ -405,5 +384,5 @@ test("other files where a separate WAL directory would be moved to stop a rejoin
   prepareDataDir(disk, paths, silentLogger);
   disk.makeDirectory(join(`${paths.wal}.previous`, "photos"));
   expect(() => localDisk(disk, paths).prepareChange(1n)).toThrow("not part of a WAL (photos)");
-  expect(rejoinMarker(disk, paths)).toBeUndefined();
+  expect(readMemberFiles(disk, paths).rejoining).toBeUndefined();
 });

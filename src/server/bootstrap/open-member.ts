@@ -16,15 +16,28 @@ import {
 } from "../../core/backend/index.ts";
 import { isEmptyHardState } from "../../core/raft/index.ts";
 import { Wal } from "../../core/wal/index.ts";
-import { bootstrapCluster, encodeMetadata } from "../../member/index.ts";
+import {
+  bootstrapCluster,
+  encodeMetadata,
+  markForced,
+  markRunning,
+  memberFilePath,
+  readMemberFiles,
+  recordRejoin,
+  removeMemberFile,
+} from "../../member/index.ts";
 import { BackupProbe } from "./backup-probe.ts";
 import { type CheckDataOptions, checkData } from "./check-data.ts";
 import { withoutLog } from "./check-position.ts";
 import { checkStore, corruptStoreError, isCorruptStore } from "./check-store.ts";
 import { CORRECTED_TEXT, recordCorruption, reportCorruptMeta } from "./corruption-record.ts";
-import { markRunning, resetCrashCount } from "./crash-count.ts";
-import { CorruptDataDirError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
-import { removeFingerprintFile } from "./fingerprint-file.ts";
+import {
+  CorruptDataDirError,
+  DataDirError,
+  type DataPaths,
+  prepareStore,
+  storeError,
+} from "./data-dir.ts";
 import {
   type ClusterAt,
   forceNewCluster,
@@ -32,14 +45,6 @@ import {
   rejectIfQuorumRuns,
 } from "./force-new-cluster.ts";
 import type { KnownCorruption } from "./local-data.ts";
-import {
-  hasMarker,
-  markerPath,
-  rejectIfLostEntries,
-  rejectIfRejoining,
-  removeMarker,
-  writeMarker,
-} from "./marker-files.ts";
 import {
   type FoundingOptions,
   foundMember,
@@ -54,7 +59,6 @@ import { rebuildIfDerived } from "./rebuild-derived.ts";
 import { rebuildFromWal } from "./rebuild-from-wal.ts";
 import { placeReceivedStore } from "./received-store.ts";
 import { localDisk, moveDataAside, type Rejoining, type StartPlan } from "./rejoin.ts";
-import { recordRejoin } from "./rejoined-ids.ts";
 
 const CALLER = "bootstrap/open-member.ts";
 
@@ -120,10 +124,26 @@ export async function openMember(
   };
   return start("none").catch((error: unknown) => {
     // With an intact WAL the member has forgotten no vote, and may run while it cannot rejoin.
-    const mayRun = isCorruptStore(error) && !hasMarker(disk, paths, "lost-entries");
+    const mayRun = isCorruptStore(error) && readMemberFiles(disk, paths).lostEntries === undefined;
     if (!mayRun) return repair(error, "proven");
     return repair(error, "reported").catch((proof: unknown) => repair(proof, "proven"));
   });
+}
+
+function rejectIfLostEntries(disk: Disk, paths: DataPaths): void {
+  const { lostEntries } = readMemberFiles(disk, paths);
+  if (lostEntries !== undefined) throw new DataDirError(lostEntries);
+}
+
+function rejectIfRejoining(disk: Disk, paths: DataPaths): void {
+  const marker = readMemberFiles(disk, paths).rejoining;
+  if (marker === undefined) return;
+  const cluster =
+    marker.clusterId === undefined ? "its cluster" : `cluster ${marker.clusterId.toString(16)}`;
+  throw new DataDirError(
+    `this member was about to rejoin ${cluster} under a new ID: start it with --rejoin, or empty ` +
+      `${paths.member} and add the member`,
+  );
 }
 
 async function resume(
@@ -177,7 +197,7 @@ async function beginPlanned(
   moveDataAside(disk, paths, options.logger);
   const bootstrapMode: BootstrapMode = { kind: "join", joining: async () => plan.joining };
   const opened = await begin(disk, paths, { ...options, bootstrapMode });
-  removeMarker(disk, paths, "rejoining");
+  removeMemberFile(disk, paths, "rejoining");
   return opened;
 }
 
@@ -190,7 +210,8 @@ async function begin(
   const applied = checkStore(disk, paths)?.boundary.consistentIndex ?? 0;
   if (applied > 0) throw withoutLog(paths);
   const first = await firstState(disk, paths, options);
-  removeFingerprintFile(disk, paths);
+  // It describes the WAL before this one.
+  removeMemberFile(disk, paths, "origin");
   forgetFailures(disk, paths);
   const opened = await withStore(disk, paths, options, first);
   const { memberId, clusterId } = opened.state.identity;
@@ -224,8 +245,8 @@ async function reopen(
   try {
     if (isAlone) {
       const stored = checkStore(disk, paths) ?? openMemoryBackend();
-      if (options.mayForceAgain !== true && hasMarker(disk, paths, "forced"))
-        rejectIfGrown(log, stored, markerPath(paths, "forced"));
+      if (options.mayForceAgain !== true && readMemberFiles(disk, paths).wasForced)
+        rejectIfGrown(log, stored, memberFilePath(paths, "forced"));
       if (options.clusterAt !== undefined) await rejectIfQuorumRuns(log, stored, options.clusterAt);
     }
     // The last process may have been killed after it had renamed the WAL or a store, and before the sync.
@@ -235,9 +256,9 @@ async function reopen(
     return await withStore(disk, paths, options, (backend) => {
       const ended = isAlone ? forceNewCluster(begun, backend, logger) : begun;
       if (isAlone) {
-        removeMarker(disk, paths, "corrupt");
-        removeMarker(disk, paths, "lost-entries");
-        removeMarker(disk, paths, "rejoining");
+        removeMemberFile(disk, paths, "corrupt");
+        removeMemberFile(disk, paths, "lost-entries");
+        removeMemberFile(disk, paths, "rejoining");
       }
       return stateOf(disk, paths, ended, backend, options);
     });
@@ -272,8 +293,8 @@ async function withFounding(log: OpenedLog, options: OpenMemberOptions): Promise
 
 /** They concern a store that has been replaced. */
 function forgetFailures(disk: Disk, paths: DataPaths): void {
-  removeMarker(disk, paths, "corrupt");
-  resetCrashCount(disk, paths);
+  removeMemberFile(disk, paths, "corrupt");
+  removeMemberFile(disk, paths, "running");
 }
 
 /** Opens or creates the store, and closes it again if the rest fails. */
@@ -293,8 +314,8 @@ async function withStore(
   try {
     const state = use(backend);
     // Only after the WAL has the removals, so that an interrupted forced start can be repeated.
-    if (isForced) writeMarker(disk, paths, "forced", "the last start had --force-new-cluster");
-    else removeMarker(disk, paths, "forced");
+    if (isForced) markForced(disk, paths);
+    else removeMemberFile(disk, paths, "forced");
     return { backend, state };
   } catch (cause) {
     await backend.close();
@@ -310,7 +331,7 @@ export async function openReceivedStore(
   logger: Logger,
 ): Promise<Backend> {
   placeReceivedStore(disk, paths, index, logger);
-  removeMarker(disk, paths, "corrupt");
+  removeMemberFile(disk, paths, "corrupt");
   return openStore(disk, paths);
 }
 

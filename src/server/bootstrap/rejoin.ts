@@ -8,10 +8,10 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import type { LocalData } from "../../core/startup/index.ts";
+import { markRejoining, removeMemberFile } from "../../member/index.ts";
 import type { BackupProbe } from "./backup-probe.ts";
 import { DataDirError, type DataPaths, dataPaths } from "./data-dir.ts";
 import { type KnownCorruption, localData } from "./local-data.ts";
-import { removeMarker, writeRejoinMarker } from "./marker-files.ts";
 import type { FoundingOptions, Joining } from "./member-state.ts";
 
 const CALLER = "bootstrap/rejoin.ts";
@@ -56,7 +56,7 @@ export function localDisk(
       for (const path of [paths.wal, externalPreviousWal(paths)]) {
         if (path !== undefined) checkWalDirectory(disk, path);
       }
-      writeRejoinMarker(disk, paths, clusterId);
+      markRejoining(disk, paths, clusterId);
     },
   };
 }
@@ -95,7 +95,7 @@ export function moveDataAside(disk: Disk, paths: DataPaths, logger: Logger): voi
     // The WAL goes first: without it, no start can use the old ID again.
     move(paths.wal, externalPreviousWal(paths) ?? staging.wal);
   }
-  removeMarker(disk, paths, "lost-entries");
+  removeMemberFile(disk, paths, "lost-entries");
   const isHalfMoved = disk.stat(staging.member) !== undefined && !disk.stat(staging.snap);
   // The empty store of an interrupted start must not replace the previous generation.
   if (isHalfMoved || localData(disk, paths).state !== "empty") {

@@ -9,11 +9,9 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { listRecords } from "../../../src/core/wal/testing/list-records.ts";
-import { dataPaths } from "../../../src/member/index.ts";
+import { dataPaths, markCorruption, markRunning } from "../../../src/member/index.ts";
 import { verifyWal } from "../../../src/offline/wal/verify.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
-import { markRunning } from "../../../src/server/bootstrap/crash-count.ts";
-import { writeMarker } from "../../../src/server/bootstrap/index.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import {
@@ -62,7 +60,10 @@ test("members that have all reported corruption check their own stores, and star
   for (const { process } of cluster.members) await process?.logged("saved snapshot");
   await Promise.all([0, 1, 2].map((at) => cluster.kill(at)));
   for (const { dataDir } of cluster.members) {
-    writeMarker(new NodeDisk(), dataPaths(dataDir, undefined), "corrupt", "a fault that all share");
+    markCorruption(new NodeDisk(), dataPaths(dataDir, undefined), {
+      kind: "damaged",
+      report: "a fault that all share",
+    });
   }
   await Promise.all([0, 1, 2].map((at) => cluster.run(at)));
   await cluster.sameHash();

@@ -15,14 +15,15 @@ import { EMPTY_CONF_STATE } from "../../../src/core/raft/index.ts";
 import * as real from "../../../src/core/startup/index.ts";
 import { segmentName } from "../../../src/core/wal/format.ts";
 import { Wal } from "../../../src/core/wal/index.ts";
-import { dataPaths, encodeMetadata } from "../../../src/member/index.ts";
+import {
+  dataPaths,
+  encodeMetadata,
+  markCorruption,
+  writeFingerprintFile,
+} from "../../../src/member/index.ts";
 import { checkData } from "../../../src/server/bootstrap/check-data.ts";
 import { CorruptDataDirError } from "../../../src/server/bootstrap/data-dir.ts";
-import {
-  localData,
-  writeFingerprintFile,
-  writeMarker,
-} from "../../../src/server/bootstrap/index.ts";
+import { localData } from "../../../src/server/bootstrap/index.ts";
 import { SimDisk } from "../../support/harness/sim-disk.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
@@ -178,7 +179,7 @@ test("a member without peers starts despite a report that its store refutes, but
   const disk = diskWith(
     new Map([...files, [SEGMENT, files.get(SEGMENT)?.subarray(0, 1200) ?? Uint8Array.of()]]),
   );
-  writeMarker(disk, PATHS, "corrupt", "a wrong page");
+  markCorruption(disk, PATHS, { kind: "damaged", report: "a wrong page" });
   expect(() => checkData(disk, PATHS, START)).toThrow("a wrong page");
   const unhelped = { ...START, mayRejoin: false };
   expect(() => checkData(disk, PATHS, unhelped)).toThrow("it was synced up to");

@@ -3,9 +3,8 @@
 import { cpSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { errorText } from "../../../src/base/error-text.ts";
-import { dataPaths } from "../../../src/member/index.ts";
+import { dataPaths, markRunning } from "../../../src/member/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
-import { markRunning } from "../../../src/server/bootstrap/crash-count.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { readMetric } from "../../support/harness/metrics.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";

@@ -17,8 +17,8 @@ import {
   UNREACHABLE_MS,
 } from "../../../core/observer/index.ts";
 import { countKeysV2 } from "../../../core/snap/index.ts";
+import { markLostEntries } from "../../../member/index.ts";
 import { anonymousBytes, descendantBytes } from "../../../platform/memory.ts";
-import { writeMarker } from "../../bootstrap/index.ts";
 import { fetchCluster, hexId } from "../../peers/index.ts";
 import type { Assembly } from "../assembly.ts";
 import { readLinearizably } from "../backups.ts";
@@ -129,7 +129,7 @@ export class Observer {
     if (engines.replica.observer?.hasForked) {
       const text = `the cluster's log does not continue this observer's: the voters were rolled back or forced into a new cluster. ${AFTER_RESTORE}`;
       member.fail(new Error(text));
-      return writeMarker(disk, paths, "lost-entries", text);
+      return markLostEntries(disk, paths, text);
     }
     const isUnlisted = member.loop.status().leader === 0n && (await this.#isUnlisted());
     this.#unlistedChecks = isUnlisted ? this.#unlistedChecks + 1 : 0;
