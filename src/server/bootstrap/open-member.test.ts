@@ -386,3 +386,16 @@ test("other files where a separate WAL directory would be moved to stop a rejoin
   expect(() => localDisk(disk, paths).prepareChange(1n)).toThrow("not part of a WAL (photos)");
   expect(readMemberFiles(disk, paths).rejoining).toBeUndefined();
 });
+
+test("the data that a rejoin moves aside stays marked as contradicted", async () => {
+  const world = new LostWorld(join(tempDir(), "w"));
+  const { disk, paths, others } = world;
+  world.writeLog();
+  disk.placeFile(paths.storeFile, await storeOfLog());
+  markCorrupt(disk, paths, outvotedError(), silentLogger);
+  others.place = "removed";
+  expect(await world.rejoin(others)).toBe(NEW_ID);
+  const previous = dataPaths(join(paths.member, "previous"), undefined);
+  const kinds = [previous, paths].map((each) => readMemberFiles(disk, each).corruption?.kind);
+  expect(kinds).toEqual(["contradicted", undefined]);
+});

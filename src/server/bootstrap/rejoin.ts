@@ -8,7 +8,12 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import type { LocalData } from "../../core/startup/index.ts";
-import { markRejoining, removeMemberFile } from "../../member/index.ts";
+import {
+  markCorruption,
+  markRejoining,
+  readMemberFiles,
+  removeMemberFile,
+} from "../../member/index.ts";
 import type { BackupProbe } from "./backup-probe.ts";
 import { DataDirError, type DataPaths, dataPaths } from "./data-dir.ts";
 import { type KnownCorruption, localData } from "./local-data.ts";
@@ -100,6 +105,9 @@ export function moveDataAside(disk: Disk, paths: DataPaths, logger: Logger): voi
   // The empty store of an interrupted start must not replace the previous generation.
   if (isHalfMoved || localData(disk, paths).state !== "empty") {
     makeDurableDirectory(disk, staging.member, DIRECTORY_MODE);
+    // Nothing in the pages of a contradicted store shows that its keys are in doubt.
+    const { corruption } = readMemberFiles(disk, paths);
+    if (corruption?.kind === "contradicted") markCorruption(disk, staging, corruption);
     move(paths.snap, staging.snap);
     makeDurableDirectory(disk, paths.snap, DIRECTORY_MODE);
   }
