@@ -106,16 +106,3 @@ test("a corrupt value that is current stays a finding until its key is written a
   await compact();
   expect([revisions(), backend.finding]).toEqual([[4, 5], undefined]);
 });
-
-test("a store stays outvoted when a corrupt value is found and removed", async () => {
-  const { backend, store, write, corrupt, compact } = await opened();
-  const outvoted = Object.assign(new CorruptionError(""), { isMismatch: true, isOutvoted: true });
-  backend.reportFinding(outvoted);
-  write("a", "CORRUPT", SHORT);
-  await corrupt("CORRUPT", 512);
-  expect(() => store.head(Buffer.from("a"))).toThrow(CorruptionError);
-  expect([backend.finding?.isInValue, backend.isOutvoted]).toEqual([true, true]);
-  write("a", "new");
-  await compact();
-  expect([backend.finding, backend.isOutvoted]).toEqual([outvoted, true]);
-});

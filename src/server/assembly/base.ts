@@ -127,7 +127,7 @@ export function buildBase(opened: Opened): MemberBase {
   });
   const times = maintenanceTimes(metrics);
   const storage = new BackendStorage(backend, engines.quota, { clock, logger, times });
-  const slices = new Slices(clock, (turn) => timers.soon(turn), member.loop.failedReads.report);
+  const slices = new Slices(clock, (turn) => timers.soon(turn), member.storeHealth.readFailed);
   const memory = memoryBudget(config);
   logMemory(memory, logger);
   return {

@@ -2,15 +2,11 @@
 
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../api/gen/etcdserverpb.ts";
 import { ETCD_VERSION, withoutPatch } from "../../api/versions.ts";
+import type { CorruptionError } from "../../core/backend/index.ts";
 import type { Member } from "../../core/membership/index.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
 import type { RepairView } from "../../core/startup/index.ts";
-import {
-  OUTVOTED_TEXT,
-  outvotedError,
-  readMemberFiles,
-  removeMemberFile,
-} from "../../member/index.ts";
+import { outvotedError, readMemberFiles, removeMemberFile } from "../../member/index.ts";
 import { CORRECTED_TEXT, markCorrupt, recordCorruption } from "../bootstrap/index.ts";
 import {
   CorruptionCheck,
@@ -27,27 +23,18 @@ import type { Assembly } from "./assembly.ts";
 const CALLER = "assembly/corruption.ts";
 const REWRITTEN_TEXT =
   "pages of the store were corrupt on the disk, and were rewritten from memory; check the disk";
-const UNHEALTHY_TEXT =
-  "requests fail because the store is corrupt; the other members can serve them";
-const OUTVOTED_UNHEALTHY_TEXT = `requests fail because the keys of this member ${OUTVOTED_TEXT}`;
 
 /** Reacts to corruption of the store, and exports the metrics. The result is not running yet. */
 export function watchStore(assembly: Assembly): Scrubber {
   const { config, backend, member, engines, metrics, disk, paths, clock, logger } = assembly;
   backend.onCorruption((corruption) => member.fail(corruption));
-  let last = readMemberFiles(disk, paths).lastCorruption;
-  const { failedReads } = member.loop;
-  let hasFound = false;
-  const repair = storeRepair(assembly, () => {
-    failedReads.hasFailed = false;
-    if (!hasFound) return;
-    hasFound = false;
-    removeMemberFile(disk, paths, "corrupt");
-    logger.log("info", CALLER, "the corrupt page of the store is not used any more");
-  });
-  failedReads.onDiskError = () => repair.begin();
+  const { storeHealth } = member;
+  const atStart = readMemberFiles(disk, paths);
+  let last = atStart.lastCorruption;
+  const repair = storeRepair(assembly);
+  storeHealth.onDiskError = () => repair.begin();
   assembly.cleanup.add(() => repair.stop());
-  backend.onFinding((finding) => {
+  const found = (finding: CorruptionError): void => {
     const error = markCorrupt(disk, paths, finding, logger)?.message;
     logger.log("error", CALLER, "found corruption in the store", { error });
     last = readMemberFiles(disk, paths).lastCorruption ?? {
@@ -57,10 +44,14 @@ export function watchStore(assembly: Assembly): Scrubber {
     };
     // A start after a crash reads the rows that the index lacks, and would fail at a corrupt one.
     if (finding.table === "key") backend.wantIndex("paced");
-    if (backend.isOutvoted) member.diskStall.corruption = OUTVOTED_UNHEALTHY_TEXT;
-    hasFound = true;
     repair.begin();
-  });
+  };
+  backend.onFinding(found);
+  if (atStart.corruption?.kind === "contradicted") {
+    const finding = outvotedError();
+    storeHealth.contradicted(finding);
+    found(finding);
+  }
   const repaired = (text: string, pages: readonly number[]): void => {
     logger.log("error", CALLER, text, { path: paths.storeFile, pages: pages.join() });
     recordCorruption(disk, paths, new Error(text));
@@ -77,7 +68,7 @@ export function watchStore(assembly: Assembly): Scrubber {
     backend,
     store: engines.store,
     repaired: (pages) => repaired(REWRITTEN_TEXT, pages),
-    ended: (isUnreadable) => failedReads.scrubEnded(isUnreadable),
+    ended: (isUnreadable) => storeHealth.scrubEnded(isUnreadable),
     work: member.background.register(() => 0),
     clock,
     logger,
@@ -88,16 +79,13 @@ export function watchStore(assembly: Assembly): Scrubber {
   metrics.collect("etcdx_last_scrub_seconds", () => scrubber.finishedMs / 1000);
   metrics.collect("etcdx_store_checksums_complete", () => Number(backend.hasAllChecksums));
   metrics.collect("etcdx_scrub_overdue_seconds", () => scrubber.overdueMs / 1000);
-  metrics.collect("etcdx_store_corrupt", () =>
-    Number(backend.finding !== undefined || failedReads.hasUnreadablePage),
-  );
+  metrics.collect("etcdx_store_corrupt", () => Number(storeHealth.needsOperator));
   return scrubber;
 }
 
-function storeRepair(assembly: Assembly, ended: () => void): StoreRepair {
-  const { config, backend, member, state, peers, client, disk, paths, clock } = assembly;
+function storeRepair(assembly: Assembly): StoreRepair {
+  const { config, member, state, peers, client, disk, paths, clock, logger } = assembly;
   const { memberId } = state.identity;
-  const { failedReads } = member.loop;
   const survey = async (): Promise<RepairView> => {
     const members = state.membership.members();
     const isCorrupt = new Map<bigint, boolean>();
@@ -118,19 +106,19 @@ function storeRepair(assembly: Assembly, ended: () => void): StoreRepair {
     };
   };
   return new StoreRepair({
-    finding: () => backend.finding,
-    hasDiskError: () => failedReads.hasDiskError,
-    ended,
-    surveyed: (canOthersServe) => {
-      const failing = canOthersServe && failedReads.hasFailed ? UNHEALTHY_TEXT : undefined;
-      member.diskStall.corruption = backend.isOutvoted ? OUTVOTED_UNHEALTHY_TEXT : failing;
+    health: member.storeHealth,
+    ended: () => {
+      // An I/O error leaves no marker, and a Raft snapshot has removed it with the store.
+      if (readMemberFiles(disk, paths).corruption === undefined) return;
+      removeMemberFile(disk, paths, "corrupt");
+      logger.log("info", CALLER, "the corrupt page of the store is not used any more");
     },
     survey,
     transferLeader: (to) => member.loop.transferLeader(to, config.electionTimeoutMs),
     stopMember: (finding) => member.fail(finding),
     random: assembly.random,
     timers: assembly.timers,
-    logger: assembly.logger,
+    logger,
   });
 }
 

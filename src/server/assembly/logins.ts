@@ -32,7 +32,7 @@ export function buildLogins(base: MemberBase): Logins {
   const passwords = new Passwords(base.config.bcryptCost);
   base.cleanup.add(() => passwords.stop());
   const tokens = buildTokens(base);
-  const access = new Access(auth, permissions, tokens, base.member.loop.failedReads.report);
+  const access = new Access(auth, permissions, tokens, base.member.storeHealth.readFailed);
   const logIn = (username: string): AuthenticatedResult => {
     const prefix = tokens.newPrefix();
     const token = `${prefix}.0`;

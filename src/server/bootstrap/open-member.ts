@@ -178,7 +178,8 @@ async function resume(
     }
     // Nothing can repair the store now, and each read is verified.
     const opened = await reopen(disk, paths, { ...reopening, toleratesCorruption: true });
-    opened.backend.reportFinding(finding);
+    // A contradiction is no finding in a page: the member takes it from its marker.
+    if (!finding.isOutvoted) opened.backend.reportFinding(finding);
     return opened;
   }
 }

@@ -70,8 +70,8 @@ export interface GateDependencies {
   readonly isObserver?: boolean;
   /** Whether an observer's port may accept clients that the voters reject. */
   readonly withholdsKeys?: (call: CallInfo) => boolean;
-  /** Whether a majority has other keys. Nothing shows which of them differ. */
-  readonly isOutvoted?: () => boolean;
+  /** False while any key of the store may be wrong. */
+  readonly servesKeys?: () => boolean;
   /** Whether a member may still run etcd 3.4. */
   readonly mayHave34Members: () => boolean;
   /** Called for each call, with the client's version. */
@@ -181,8 +181,8 @@ export class Gate {
     type: "unary" | "stream",
     servesLearner: () => boolean,
   ): RpcError | undefined {
-    const { isObserver, isLearner, withholdsKeys, isOutvoted } = this.#dependencies;
-    if (isOutvoted?.() && READS_KEYS.test(call.path)) return refusalStatus.unreadable;
+    const { isObserver, isLearner, withholdsKeys, servesKeys } = this.#dependencies;
+    if (servesKeys?.() === false && READS_KEYS.test(call.path)) return refusalStatus.unreadable;
     const isLimited = isObserver ? !FOR_OBSERVERS.has(call.path) : isLearner();
     if (isLimited && !servesLearner()) return rpcErrors.notSupportedForLearner;
     if (isObserver && WITH_KEYS.includes(call.path) && withholdsKeys?.(call)) return WITHHELD;

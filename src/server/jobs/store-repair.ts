@@ -5,6 +5,7 @@ import type { Random } from "../../base/contracts/random.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
 import { canOthersServe, type RepairView, repairStep } from "../../core/startup/index.ts";
+import type { StoreHealth } from "../replica/index.ts";
 
 const CALLER = "jobs/store-repair.ts";
 /** Between two decisions, plus as much at random: two corrupt members must not stop together. */
@@ -13,13 +14,9 @@ const PAUSE_MS = 1000;
 const FAILED_TRANSFER_PAUSE_MS = 60_000;
 
 export interface StoreRepairOptions {
-  /** Undefined once a snapshot has replaced the store, or the corrupt page is free. */
-  readonly finding: () => Error | undefined;
-  /** An I/O error is no proof of corruption: it continues the surveys, but causes no repair. */
-  readonly hasDiskError: () => boolean;
+  readonly health: Pick<StoreHealth, "condition" | "surveyed">;
+  /** Called when the store is intact again. */
   readonly ended: () => void;
-  /** Called after each survey. */
-  readonly surveyed: (canOthersServe: boolean) => void;
   readonly survey: () => Promise<RepairView>;
   readonly transferLeader: (to: bigint) => Promise<boolean>;
   readonly stopMember: (finding: Error) => void;
@@ -67,15 +64,15 @@ export class StoreRepair {
 
   /** Resolves with the pause before the next step. */
   async #step(): Promise<number> {
-    const { survey, transferLeader, stopMember, random, logger } = this.#options;
+    const { health, survey, transferLeader, stopMember, random, logger } = this.#options;
     const view = await survey();
     const step = repairStep(view);
-    const finding = this.#options.finding();
     if (this.#state !== "active") return 0;
-    const hasDiskError = this.#options.hasDiskError();
-    this.#options.surveyed((finding !== undefined || hasDiskError) && canOthersServe(view));
+    const { kind, finding } = health.condition;
+    health.surveyed(canOthersServe(view));
     if (finding === undefined) {
-      if (hasDiskError) return PAUSE_MS;
+      // An I/O error is no proof of corruption: it continues the surveys, but causes no repair.
+      if (kind === "unreadable") return PAUSE_MS;
       this.#state = "idle";
       this.#loggedReason = "";
       this.#options.ended();

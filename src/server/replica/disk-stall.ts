@@ -10,6 +10,7 @@ import {
   type Stall,
   type StallCause,
 } from "../../core/replica/index.ts";
+import type { StoreHealth } from "./store-health.ts";
 
 const CALLER = "replica/disk-stall.ts";
 /** A WAL write that takes longer is reported, whatever the election timeout; etcd warns afterwards. */
@@ -51,8 +52,7 @@ interface WalSource {
 export class DiskStall {
   /** Called after `isUnhealthy` has changed. */
   readonly listeners = new Set<() => void>();
-  /** Set while requests fail at a corrupt page, and the other members can serve them. */
-  corruption: string | undefined;
+  readonly #store: StoreHealth;
   readonly #wal: WalSource;
   readonly #replica: StallSource;
   readonly #clock: Clock;
@@ -60,9 +60,16 @@ export class DiskStall {
   #logged: { readonly cause: StallCause; readonly sinceMs: number } | undefined;
   #wasUnhealthy = false;
 
-  constructor(wal: WalSource, replica: StallSource, clock: Clock, logger: Logger) {
+  constructor(
+    wal: WalSource,
+    replica: StallSource,
+    store: StoreHealth,
+    clock: Clock,
+    logger: Logger,
+  ) {
     this.#wal = wal;
     this.#replica = replica;
+    this.#store = store;
     this.#clock = clock;
     this.#logger = logger;
   }
@@ -80,7 +87,7 @@ export class DiskStall {
   /** Whether clients should use another member. Other stalls are only logged and counted. */
   get isUnhealthy(): boolean {
     const { isUnhealthy, servingState } = this.#replica;
-    return isUnhealthy || isRedirecting(servingState) || this.corruption !== undefined;
+    return isUnhealthy || isRedirecting(servingState) || this.#store.problem !== undefined;
   }
 
   /** What is wrong and since when; undefined unless the member is unhealthy. */
@@ -88,7 +95,7 @@ export class DiskStall {
     const { stall } = this;
     const { isUnhealthy, servingState } = this.#replica;
     if (stall && isUnhealthy) return this.#describe(stall);
-    return isRedirecting(servingState) ? redirectText(servingState) : this.corruption;
+    return isRedirecting(servingState) ? redirectText(servingState) : this.#store.problem;
   }
 
   #describe({ cause, waitMs }: Stall): string {

@@ -34,6 +34,7 @@ import { NoSpaceAlarm } from "./no-space-alarm.ts";
 import { proposeAttributes, publishAttributes } from "./publish.ts";
 import { QuotaGate } from "./quota-gate.ts";
 import { LOG_BYTES_MAX, type SnapshotDependencies, SnapshotWork } from "./snapshot-work.ts";
+import { StoreHealth } from "./store-health.ts";
 import { StoreWriter } from "./store-writer.ts";
 import { WalBarrier } from "./wal-barrier.ts";
 
@@ -110,6 +111,7 @@ export class Member {
   readonly quotaGate: QuotaGate;
   readonly background: BackgroundScheduler;
   readonly diskStall: DiskStall;
+  readonly storeHealth: StoreHealth;
   readonly #dependencies: MemberDependencies;
   readonly #log: LogWriter;
   readonly #barrier: WalBarrier;
@@ -132,8 +134,10 @@ export class Member {
       dependencies;
     const { replica, store, leases, auth, requestIds } = engines;
     const failed = (error: unknown): void => this.fail(error);
+    this.storeHealth = new StoreHealth(backend, clock, logger);
+    const { readFailed } = this.storeHealth;
     this.loop = new ReplicaLoop(
-      { replica, store, leases, auth, requestIds, clock, timers, logger, proposed },
+      { replica, store, leases, auth, requestIds, clock, timers, logger, proposed, readFailed },
       { ...options, ...state.identity },
     );
     const { alarms, quota } = engines;
@@ -151,7 +155,7 @@ export class Member {
       failed,
       batchBytes: replica.hasEarlyApply ? WAL_BATCH_BYTES : undefined,
     });
-    this.diskStall = new DiskStall(this.#log, replica, clock, logger);
+    this.diskStall = new DiskStall(this.#log, replica, this.storeHealth, clock, logger);
     this.#barrier = new WalBarrier(replica, clock);
     this.#store = this.#createStoreWriter();
     const commit = (): Promise<boolean> => this.#store.commit();
@@ -260,7 +264,10 @@ export class Member {
     failpoint("raftBeforeApplySnap");
     await backend.replace(
       () => openReceived(index),
-      () => engines.replica.restored(snapshot),
+      () => {
+        this.storeHealth.replaced();
+        engines.replica.restored(snapshot);
+      },
     );
     failpoint("raftAfterApplySnap");
     if (this.#isStopped) return;

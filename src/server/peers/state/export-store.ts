@@ -2,7 +2,6 @@
 
 import { type Backend, spaceLeft } from "../../../core/backend/index.ts";
 import { type ExportForm, StoreExport } from "../../../member/conversion/index.ts";
-import { OUTVOTED_TEXT } from "../../../member/index.ts";
 import type { DataPaths } from "../../bootstrap/index.ts";
 import type { Member } from "../../replica/index.ts";
 import type { StateStream } from "./snapshot-post.ts";
@@ -23,8 +22,7 @@ export function storeExporter(
   commit?: () => Promise<void>,
 ) => Promise<StateStream & { readonly revision: number }> {
   return async (wanted = "database", recipients = [], commit = () => member.commitStore()) => {
-    // A backup would pass every check, and a member that got the keys would give them a majority.
-    if (backend.isOutvoted) throw new Error(`the keys of this member ${OUTVOTED_TEXT}`);
+    member.storeHealth.rejectIfContradicted();
     await commit();
     // The receiver of a database builds its own index; this one may not have been checked yet.
     const form = backend.hasAllChecksums ? wanted : "database";
