@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The decisions of automatic recovery: whether a member resumes, bootstraps, rejoins or waits, and which
- * restored members belong together.
+ * The decisions of a start and of automatic recovery. `nextStartStep` chooses each step of a start. While
+ * that step is to ask the peers, `startupStep` decides whether the member resumes, bootstraps, rejoins or
+ * waits. `restore.ts` says which restored members belong together.
  *
  * Invariants: ADR 27 and 47. `test/sim/startup` explores these functions exhaustively.
  *
@@ -25,6 +26,14 @@ export {
   type RepairPlan,
 } from "./repair-plan.ts";
 export { isSameFingerprint, restoredClusterId } from "./restore.ts";
+export {
+  type DataFault,
+  type KnownCorruption,
+  nextStartStep,
+  type StartOutcome,
+  type StartStep,
+  type StartView,
+} from "./start-step.ts";
 export { isReplaced, startupStep } from "./startup.ts";
 export type {
   InitialCluster,

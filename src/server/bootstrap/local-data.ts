@@ -2,14 +2,11 @@
 
 import type { Disk } from "../../base/contracts/disk.ts";
 import { type Member, storedMembers } from "../../core/membership/index.ts";
-import type { LocalData } from "../../core/startup/index.ts";
+import type { KnownCorruption, LocalData } from "../../core/startup/index.ts";
 import { readMetadata, Wal } from "../../core/wal/index.ts";
 import { decodeMetadata, readMemberFiles } from "../../member/index.ts";
 import { checkStore, isCorruptStore, memberIdsIn, type StoredState } from "./check-store.ts";
 import type { DataPaths } from "./data-dir.ts";
-
-/** What a start has learned of the data: nothing, that the last run reported corruption, or that it is corrupt. */
-export type KnownCorruption = "none" | "reported" | "proven";
 
 /**
  * What a member's data and WAL directories contain. Changes nothing, and looks for no backups.

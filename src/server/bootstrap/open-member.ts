@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Opens or creates the store and the WAL of a member. All checks that can refuse the start come
-// before either is opened, since opening changes both: a refused start changes nothing.
+// Opens or creates the store and the WAL of a member, by carrying out the steps that `nextStartStep`
+// chooses. All checks that can refuse the start come before either is opened, since opening changes
+// both: a refused start changes nothing.
 
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
+import { invariant } from "../../base/invariant.ts";
 import {
   type Backend,
   correctPage,
@@ -15,6 +17,14 @@ import {
   openMemoryBackend,
 } from "../../core/backend/index.ts";
 import { isEmptyHardState } from "../../core/raft/index.ts";
+import {
+  type DataFault,
+  type KnownCorruption,
+  nextStartStep,
+  type StartMarkers,
+  type StartOutcome,
+  type StartStep,
+} from "../../core/startup/index.ts";
 import { Wal } from "../../core/wal/index.ts";
 import {
   bootstrapCluster,
@@ -29,7 +39,7 @@ import {
 import { BackupProbe } from "./backup-probe.ts";
 import { type CheckDataOptions, checkData } from "./check-data.ts";
 import { withoutLog } from "./check-position.ts";
-import { checkStore, corruptStoreError, isCorruptStore } from "./check-store.ts";
+import { checkStore, corruptStoreError } from "./check-store.ts";
 import { CORRECTED_TEXT, recordCorruption, reportCorruptMeta } from "./corruption-record.ts";
 import {
   CorruptDataDirError,
@@ -44,7 +54,6 @@ import {
   rejectIfGrown,
   rejectIfQuorumRuns,
 } from "./force-new-cluster.ts";
-import type { KnownCorruption } from "./local-data.ts";
 import {
   type FoundingOptions,
   foundMember,
@@ -94,94 +103,115 @@ export async function openMember(
   paths: DataPaths,
   options: OpenMemberOptions,
 ): Promise<OpenedMember> {
-  const { rejoining, forceNewCluster = false, logger } = options;
-  if (forceNewCluster || rejoining === undefined) {
-    if (!forceNewCluster) {
-      rejectIfLostEntries(disk, paths);
-      rejectIfRejoining(disk, paths);
-    }
-    return resume(disk, paths, options, { mayRejoin: false });
+  const mode = options.forceNewCluster ? "forced" : options.rejoining ? "rejoin" : "alone";
+  let corruption: KnownCorruption = "none";
+  let last: StartOutcome<Fault> = { kind: "began" };
+  for (;;) {
+    const [files, hasWal] = [readMemberFiles(disk, paths), Wal.exists(disk, paths.wal)];
+    const step: StartStep<Fault> = nextStartStep({ mode, files, hasWal, corruption, last });
+    if (step.kind === "refuse") throw refusal(paths, files, step.marker);
+    if (step.kind === "fail") throw step.fault.error;
+    if (step.kind === "askPeers") corruption = step.corruption;
+    const result: Result = await perform(disk, paths, options, step);
+    if ("backend" in result) return result;
+    last = result;
   }
-  const start = async (corruption: KnownCorruption): Promise<OpenedMember> => {
-    const { backupDir } = rejoining;
-    const backups = backupDir === undefined ? undefined : new BackupProbe(backupDir);
-    const plan = await rejoining
-      .plan(localDisk(disk, paths, { backups, corruption }))
-      .finally(() => backups?.stop());
-    if (plan.kind !== "resume") return beginPlanned(disk, paths, options, plan);
-    // The rejoin marker stays until the member serves: the removal of its ID may be in flight.
-    rejectIfLostEntries(disk, paths);
-    // Corrupt data is resumed only if no peers can replace it.
-    const peers = { mayRejoin: corruption === "none" };
-    return resume(disk, paths, options, peers);
-  };
-  const repair = (error: unknown, corruption: KnownCorruption): Promise<OpenedMember> => {
-    if (!(error instanceof CorruptDataDirError)) throw error;
-    const text = "the data is corrupt; looking for peers to replace it from";
-    logger.log("error", CALLER, text, { "data-dir": paths.data, error: error.message });
-    recordCorruption(disk, paths, error);
-    return start(corruption);
-  };
-  return start("none").catch((error: unknown) => {
-    // With an intact WAL the member has forgotten no vote, and may run while it cannot rejoin.
-    const mayRun = isCorruptStore(error) && readMemberFiles(disk, paths).lostEntries === undefined;
-    if (!mayRun) return repair(error, "proven");
-    return repair(error, "reported").catch((proof: unknown) => repair(proof, "proven"));
-  });
 }
 
-function rejectIfLostEntries(disk: Disk, paths: DataPaths): void {
-  const { lostEntries } = readMemberFiles(disk, paths);
-  if (lostEntries !== undefined) throw new DataDirError(lostEntries);
+interface Fault extends DataFault {
+  readonly error: CorruptDataDirError;
 }
 
-function rejectIfRejoining(disk: Disk, paths: DataPaths): void {
-  const marker = readMemberFiles(disk, paths).rejoining;
-  if (marker === undefined) return;
-  const cluster =
-    marker.clusterId === undefined ? "its cluster" : `cluster ${marker.clusterId.toString(16)}`;
-  throw new DataDirError(
+type Step<Kind> = Extract<StartStep<Fault>, { kind: Kind }>;
+type Result = OpenedMember | StartOutcome<Fault>;
+
+async function perform(
+  disk: Disk,
+  paths: DataPaths,
+  options: OpenMemberOptions,
+  step: Exclude<StartStep<Fault>, Step<"refuse" | "fail">>,
+): Promise<Result> {
+  const { logger } = options;
+  switch (step.kind) {
+    case "askPeers":
+      return askPeers(disk, paths, options, step);
+    case "create":
+      return begin(disk, paths, options);
+    case "open":
+      return open(disk, paths, options, step);
+    case "rebuild": {
+      const isRebuilt =
+        (await rebuildIfDerived(disk, paths, logger)) ||
+        (await rebuildFromWal(disk, paths, logger));
+      if (!isRebuilt) return { kind: "notRebuilt", fault: step.fault };
+      recordCorruption(disk, paths, step.fault.error);
+      forgetFailures(disk, paths);
+      return { kind: "rebuilt" };
+    }
+    case "correct":
+      if (!(await correctPage(paths.store, step.page)))
+        return { kind: "notCorrected", fault: step.fault };
+      logger.log("error", CALLER, CORRECTED_TEXT, { path: paths.storeFile, pages: step.page });
+      recordCorruption(disk, paths, new Error(CORRECTED_TEXT));
+      return { kind: "corrected" };
+  }
+}
+
+function refusal(paths: DataPaths, files: StartMarkers, marker: keyof StartMarkers): DataDirError {
+  if (marker === "lostEntries") return new DataDirError(files.lostEntries);
+  const id = files.rejoining?.clusterId;
+  const cluster = id === undefined ? "its cluster" : `cluster ${id.toString(16)}`;
+  return new DataDirError(
     `this member was about to rejoin ${cluster} under a new ID: start it with --rejoin, or empty ` +
       `${paths.member} and add the member`,
   );
 }
 
-async function resume(
+async function askPeers(
   disk: Disk,
   paths: DataPaths,
   options: OpenMemberOptions,
-  peers: Pick<CheckDataOptions, "mayRejoin">,
-): Promise<OpenedMember> {
-  if (!Wal.exists(disk, paths.wal)) return begin(disk, paths, options);
-  const reopening = { ...options, ...peers };
-  try {
-    return await reopen(disk, paths, reopening);
-  } catch (error) {
-    const isLost = error instanceof CorruptDataDirError && !disk.stat(paths.storeFile)?.size;
-    if (!isLost && !isCorruptStore(error)) throw error;
-    const { logger } = options;
-    const finding = corruptionIn(error);
-    // The WAL of an outvoted member may have the wrong keys too.
-    if (
-      !finding?.isOutvoted &&
-      ((await rebuildIfDerived(disk, paths, logger)) || (await rebuildFromWal(disk, paths, logger)))
-    ) {
-      recordCorruption(disk, paths, error);
-      forgetFailures(disk, paths);
-      return reopen(disk, paths, reopening);
-    }
-    if (peers.mayRejoin || finding === undefined) throw error;
-    if (finding.page !== undefined && (await correctPage(paths.store, finding.page))) {
-      logger.log("error", CALLER, CORRECTED_TEXT, { path: paths.storeFile, pages: finding.page });
-      recordCorruption(disk, paths, new Error(CORRECTED_TEXT));
-      return resume(disk, paths, options, peers);
-    }
-    // Nothing can repair the store now, and each read is verified.
-    const opened = await reopen(disk, paths, { ...reopening, toleratesCorruption: true });
-    // A contradiction is no finding in a page: the member takes it from its marker.
-    if (!finding.isOutvoted) opened.backend.reportFinding(finding);
-    return opened;
+  { corruption, fault }: Step<"askPeers">,
+): Promise<Result> {
+  const { rejoining, logger } = options;
+  invariant(rejoining !== undefined, "only a member with --rejoin asks its peers");
+  if (fault !== undefined) {
+    const text = "the data is corrupt; looking for peers to replace it from";
+    logger.log("error", CALLER, text, { "data-dir": paths.data, error: fault.error.message });
+    recordCorruption(disk, paths, fault.error);
   }
+  const { backupDir } = rejoining;
+  const backups = backupDir === undefined ? undefined : new BackupProbe(backupDir);
+  const plan = await rejoining
+    .plan(localDisk(disk, paths, { backups, corruption }))
+    .finally(() => backups?.stop());
+  return plan.kind === "resume" ? { kind: "mayResume" } : beginPlanned(disk, paths, options, plan);
+}
+
+async function open(
+  disk: Disk,
+  paths: DataPaths,
+  options: OpenMemberOptions,
+  { attempt, mayRejoin, fault: tolerated }: Step<"open">,
+): Promise<Result> {
+  try {
+    const toleratesCorruption = attempt === "tolerant";
+    const opened = await reopen(disk, paths, { ...options, mayRejoin, toleratesCorruption });
+    // A contradiction is no finding in a page: the member takes it from its marker.
+    const finding = tolerated?.kind === "damaged" ? corruptionIn(tolerated.error) : undefined;
+    if (finding !== undefined) opened.backend.reportFinding(finding);
+    return opened;
+  } catch (error) {
+    if (!(error instanceof CorruptDataDirError)) throw error;
+    return { kind: "notOpened", attempt, fault: faultOf(disk, paths, error) };
+  }
+}
+
+function faultOf(disk: Disk, paths: DataPaths, error: CorruptDataDirError): Fault {
+  const finding = corruptionIn(error);
+  if (finding === undefined)
+    return { kind: disk.stat(paths.storeFile)?.size ? "wal" : "missing", error };
+  return { kind: finding.isOutvoted ? "contradicted" : "damaged", page: finding.page, error };
 }
 
 async function beginPlanned(

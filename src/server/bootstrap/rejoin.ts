@@ -7,7 +7,7 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
-import type { LocalData } from "../../core/startup/index.ts";
+import type { KnownCorruption, LocalData } from "../../core/startup/index.ts";
 import {
   markCorruption,
   markRejoining,
@@ -16,7 +16,7 @@ import {
 } from "../../member/index.ts";
 import type { BackupProbe } from "./backup-probe.ts";
 import { DataDirError, type DataPaths, dataPaths } from "./data-dir.ts";
-import { type KnownCorruption, localData } from "./local-data.ts";
+import { localData } from "./local-data.ts";
 import type { FoundingOptions, Joining } from "./member-state.ts";
 
 const CALLER = "bootstrap/rejoin.ts";
