@@ -89,8 +89,11 @@ function agreementWith(peer: MemberReport, all: readonly MemberReport[]): Agreem
       other.own?.id === own?.id &&
       hasStarted(other.own) === hasStarted(own),
   );
-  const responds = ({ peerUrls }: Member): boolean =>
-    agreeing.some(({ urls }) => urls.some((url) => peerUrls.includes(url)));
+  // A machine with the wrong volume responds at one member's URL under the ID of another.
+  const responds = ({ id, peerUrls }: Member): boolean =>
+    agreeing.some(
+      ({ memberId = id, urls }) => memberId === id && urls.some((url) => peerUrls.includes(url)),
+    );
   const voters = members.filter((each) => !each.isLearner && each.id !== own?.id && responds(each));
   return { ...peer, voters };
 }
@@ -115,6 +118,8 @@ function stepIn(agreement: Agreement, view: StartupView): StartupStep {
         "added, set --initial-advertise-peer-urls to the URLs in member list",
     );
   }
+  const stranger = strangerReason(agreement, view);
+  if (stranger !== undefined) return wait(stranger);
   if (own !== undefined && isUnusedId(own, view, isMarked)) {
     // Enough voters that one of them is in every quorum in which this ID could have voted.
     const needed = Math.min(others, others + 2 - majorityOf(others + 1));
@@ -140,6 +145,34 @@ function stepIn(agreement: Agreement, view: StartupView): StartupStep {
   // A lost quorum is reported first: waiting does not end it.
   const obstacle = lacking(needed) ?? waitForDisk(own.id, view);
   return obstacle ?? { kind: "remove", id: own.id, hasStarted: isStarted(own), ...change };
+}
+
+/**
+ * Why the member that the cluster lists at this one's URLs may be another one. A matching URL proves
+ * nothing: names resolve differently in two networks, and volumes get attached to the wrong machine.
+ */
+function strangerReason({ clusterId, own }: Agreement, view: StartupView): string | undefined {
+  if (own === undefined) return undefined;
+  const reports = view.peers
+    .filter((peer) => peer.kind === "member")
+    .filter((peer) => peer.clusterId === clusterId);
+  const witness = reports.find(
+    ({ memberId, connectedIds }) => memberId === own.id || connectedIds?.includes(own.id),
+  );
+  if (witness !== undefined) {
+    return (
+      `member ${formatId(own.id)}, which cluster ${formatId(clusterId)} lists at this member's peer URLs, ` +
+      `still runs, as ${witness.urls.join()} reports: check the names in --initial-cluster, and which machine has which volume`
+    );
+  }
+  // An initial ID is a hash of the token, so it proves more than the flags that the peers have today.
+  if (view.initial === undefined || view.initial.ownId === own.id) return undefined;
+  const tokens = reports.flatMap(({ hasSameToken }) => hasSameToken ?? []);
+  if (tokens.length === 0 || tokens.includes(true)) return undefined;
+  return (
+    `the members of cluster ${formatId(clusterId)} have another --initial-cluster-token: check the names in ` +
+    "--initial-cluster; if that is this member's cluster, set their token, or --initial-cluster-state=existing"
+  );
 }
 
 /** Limits how often a member with a failing disk replaces itself. */

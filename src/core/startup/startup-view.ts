@@ -51,6 +51,12 @@ export interface MemberReport extends Peer {
   readonly isUnused: boolean;
   /** Whether it rejects the ID in the asking member's WAL as removed. */
   readonly isOwnIdRemoved: boolean;
+  /** The ID under which it runs. etcd and releases up to 0.11.0 report neither this nor the next two. */
+  readonly memberId?: bigint | undefined;
+  /** The members that it is connected to. */
+  readonly connectedIds?: readonly bigint[] | undefined;
+  /** Whether it has the asking member's `--initial-cluster-token`; undefined unless its state is `new`. */
+  readonly hasSameToken?: boolean | undefined;
 }
 
 export type PeerReport =

@@ -138,3 +138,46 @@ test.each([
   const view = { peers: [], initial, learnersMax: 1, unixSeconds: NOW };
   expect(startupStep({ ...view, local: { ...EMPTY, hasBackups } })).toEqual(expected);
 });
+
+/** Voters 2 and 3 of the cluster in which the asking member is listed as 1, with what each reports. */
+function stepBeside(local: LocalData, ownId: bigint | undefined, ...evidence: object[]) {
+  const members = [1n, 2n, 3n].map((id) => member(id));
+  const report = {
+    clusterId: 1n,
+    members,
+    own: members[0],
+    isUnused: false,
+    isOwnIdRemoved: false,
+  };
+  const peers = evidence.map((each, at) => ({
+    kind: "member" as const,
+    name: `m${at + 2}`,
+    urls: [`p${at + 2}`],
+    ...report,
+    ...each,
+  }));
+  const flags = { memberIds: [], isCoordinator: false, announcedId: undefined };
+  const initial = ownId === undefined ? undefined : { ...flags, ownId };
+  return startupStep({ local, peers, initial, learnersMax: 1, unixSeconds: NOW });
+}
+
+test("another token stops only a member that nothing else ties to the cluster", () => {
+  const [other, same] = [{ hasSameToken: false }, { hasSameToken: true }];
+  expect(stepBeside(EMPTY, 9n, other, {})).toEqual(waits("another --initial-cluster-token"));
+  const admitted = [
+    stepBeside(EMPTY, 9n, other, same),
+    stepBeside(EMPTY, 9n, {}, {}),
+    stepBeside(EMPTY, 1n, other, other),
+    stepBeside(EMPTY, undefined, other, other),
+  ];
+  expect(admitted.map(({ kind }) => kind)).toEqual(["remove", "remove", "remove", "remove"]);
+});
+
+test("a copy of a running member's directory waits, and a restart does not", () => {
+  const local: LocalData = { ...EMPTY, state: "intact", identity: { clusterId: 1n, memberId: 1n } };
+  expect(stepBeside(local, undefined, { memberId: 1n }, {})).toEqual(waits("is a copy"));
+  // The peers of a machine that has just rebooted may not have noticed that yet.
+  expect(stepBeside(local, undefined, { memberId: 2n, connectedIds: [1n] }, {}).kind).toBe(
+    "resume",
+  );
+});

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { majorityOf } from "../../base/majority.ts";
+import { formatId } from "../membership/index.ts";
 import { bootstrapStep } from "./bootstrap.ts";
 import { rejoinLimit, rejoinStep } from "./rejoin.ts";
 import type { StartupStep, StartupView } from "./startup-view.ts";
@@ -8,6 +9,8 @@ import type { StartupStep, StartupView } from "./startup-view.ts";
 /** The next step of a member that starts with `--rejoin`. */
 export function startupStep(view: StartupView): StartupStep {
   const { local, initial, peers } = view;
+  const twin = twinReason(view);
+  if (twin !== undefined) return { kind: "wait", reason: twin };
   if (local.state === "intact" && !isReplaced(view)) return { kind: "resume" };
   if (local.state === "incomplete" && peers.length === 0) return { kind: "resume" };
   const mayBootstrap = local.state === "empty" && local.marker === undefined;
@@ -20,6 +23,20 @@ export function startupStep(view: StartupView): StartupStep {
     !isQuorumRunning(view) || rejoinLimit(ownId, local.rejoinedIds, view.unixSeconds) !== undefined;
   const checksItself = next.kind === "wait" && local.isUnchecked === true && isBlocked;
   return checksItself && !isReplaced(view) ? { kind: "resume" } : next;
+}
+
+/** Two processes with one ID would vote twice, and each would publish its own name for that ID. */
+function twinReason({ local: { identity }, peers }: StartupView): string | undefined {
+  if (identity === undefined) return undefined;
+  const { clusterId, memberId } = identity;
+  const twin = peers.find(
+    (peer) => peer.kind === "member" && peer.clusterId === clusterId && peer.memberId === memberId,
+  );
+  if (twin === undefined) return undefined;
+  return (
+    `the data directory is that of member ${formatId(memberId)}, which runs at ${twin.urls.join()}: ` +
+    "one of the two directories is a copy; move the copy away"
+  );
 }
 
 function isQuorumRunning({ peers }: StartupView): boolean {

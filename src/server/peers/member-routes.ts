@@ -1,22 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { sha1 } from "../../base/sha1.ts";
 import { encodeMember, type Member } from "../../core/membership/index.ts";
+import type { ServerConfig } from "../config/index.ts";
 import { allowOnly, type Http1Endpoint, respond } from "../http/index.ts";
 import { CLUSTER_ID_HEADER, hexId, type PeerIdentity } from "./headers.ts";
 
 /** `corrupt` in the response to `/members` of a member that serves with a corrupt store. */
 export const STORE_HEADER = "X-Etcdx-Store";
 
+/** Headers of the response to `/members` that show a starting member whether it has found its own cluster. */
+export const EVIDENCE_HEADERS = {
+  memberId: "X-Etcdx-Member",
+  /** IDs, separated by commas. */
+  connected: "X-Etcdx-Connected",
+  token: "X-Etcdx-Token",
+} as const;
+
+/** Undefined with `--initial-cluster-state=existing`, where the token has no effect, and is often not set. */
+export function tokenDigest(config: ServerConfig): string | undefined {
+  if (config.initialClusterState === "existing") return undefined;
+  return Buffer.from(sha1(Buffer.from(config.initialClusterToken))).toString("hex", 0, 8);
+}
+
+export interface MembersRouteOptions {
+  readonly own: PeerIdentity;
+  readonly members: () => readonly Member[];
+  readonly isConnectedTo: (id: bigint) => boolean;
+  readonly token: string | undefined;
+  readonly isStoreCorrupt: (() => boolean) | undefined;
+}
+
 /** `/members`: the members known to this one, ascending by ID. */
-export function membersRoute(
-  own: PeerIdentity,
-  members: () => readonly Member[],
-  isStoreCorrupt: () => boolean = () => false,
-): Http1Endpoint {
+export function membersRoute(options: MembersRouteOptions): Http1Endpoint {
+  const { own, members, isConnectedTo, token, isStoreCorrupt } = options;
   return (request, response) => {
     if (!allowOnly("GET", request, response)) return;
     response.setHeader(CLUSTER_ID_HEADER, hexId(own.clusterId));
-    if (isStoreCorrupt()) response.setHeader(STORE_HEADER, "corrupt");
+    const connected = members().flatMap(({ id }) => (isConnectedTo(id) ? hexId(id) : []));
+    response.setHeader(EVIDENCE_HEADERS.memberId, hexId(own.memberId));
+    if (connected.length > 0) response.setHeader(EVIDENCE_HEADERS.connected, connected.join());
+    if (token !== undefined) response.setHeader(EVIDENCE_HEADERS.token, token);
+    if (isStoreCorrupt?.()) response.setHeader(STORE_HEADER, "corrupt");
     respond(response, 200, "application/json", `[${members().map(encodeMember).join(",")}]\n`);
   };
 }

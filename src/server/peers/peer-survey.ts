@@ -6,6 +6,7 @@ import { isStarted, type Member } from "../../core/membership/index.ts";
 import type { LocalData, PeerReport } from "../../core/startup/index.ts";
 import type { Identity } from "../../member/index.ts";
 import { CLUSTER_ID_HEADER, hexId, parseHexId, requestHeaders } from "./headers.ts";
+import { EVIDENCE_HEADERS } from "./member-routes.ts";
 import type { PeerClient } from "./peer-request.ts";
 import { decodeMembers, fetchHash, type RemoteCluster } from "./remote-cluster.ts";
 import { STARTUP_HEADER } from "./startup-state.ts";
@@ -18,6 +19,8 @@ export interface SurveyOptions {
   readonly client: PeerClient;
   readonly timeoutMs: number;
   readonly local: LocalData;
+  /** This member's `tokenDigest`. */
+  readonly token: string | undefined;
   /** Appended to `/members`, so that the peer learns this member's state too. */
   readonly query: string;
   /** Interprets the state that a member reports before it runs. */
@@ -57,12 +60,23 @@ async function askPeer(peer: Peer, options: SurveyOptions): Promise<PeerReport> 
       const clusterId = parseHexId(String(headers[CLUSTER_ID_HEADER.toLowerCase()]));
       if (status !== 200 || clusterId === undefined) continue;
       const cluster = { clusterId, members: decodeMembers(body.toString()) };
-      return { ...peer, kind: "member", ...cluster, ...(await details(url, cluster, options)) };
+      const found = { ...evidenceIn(headers, options), ...(await details(url, cluster, options)) };
+      return { ...peer, kind: "member", ...cluster, ...found };
     } catch {
       // No response is no evidence; the peer may have another URL.
     }
   }
   return { ...peer, kind: "silent" };
+}
+
+function evidenceIn(headers: NodeJS.Dict<string | string[]>, own: SurveyOptions) {
+  const text = (name: string): string | undefined => headers[name.toLowerCase()]?.toString();
+  const [connected, token] = [text(EVIDENCE_HEADERS.connected), text(EVIDENCE_HEADERS.token)];
+  return {
+    memberId: parseHexId(text(EVIDENCE_HEADERS.memberId)),
+    connectedIds: connected?.split(",").flatMap((id) => parseHexId(id) ?? []),
+    hasSameToken: token === undefined ? undefined : token === own.token,
+  };
 }
 
 async function details(url: string, { clusterId, members }: RemoteCluster, options: SurveyOptions) {

@@ -39,6 +39,7 @@ import {
   namedMembers,
 } from "./bootstrap-mode.ts";
 import { hexId, postHeaders } from "./headers.ts";
+import { tokenDigest } from "./member-routes.ts";
 import type { PeerClient } from "./peer-request.ts";
 import { surveyPeers } from "./peer-survey.ts";
 import { fetchCluster } from "./remote-cluster.ts";
@@ -116,7 +117,8 @@ export class PeerRejoining implements Rejoining {
         if (mistake !== undefined) throw new BootstrapError(mistake);
         this.#timeoutMs = Math.min(2 * this.#timeoutMs, TIMEOUT_MS_MAX);
         const isListed = peers.some((peer) => peer.kind === "member" && peer.own !== undefined);
-        this.#report(step.reason, isNew && !isListed, mayBootstrap && isAlone);
+        const mayHaveLostNothing = local.state === "intact" || (isNew && !isListed);
+        this.#report(step.reason, mayHaveLostNothing, mayBootstrap && isAlone);
       } else {
         this.state.isEmpty = false;
         if ("voters" in step) disk.prepareChange(step.clusterId);
@@ -173,6 +175,8 @@ export class PeerRejoining implements Rejoining {
         client,
         local,
         timeoutMs: this.#timeoutMs,
+        // Discovery may replace the token, but each member reports the one of its flags.
+        token: tokenDigest(this.#dependencies.config),
         query: this.state.query,
         isEmptyPeer: (state) => this.state.receive(state),
         ownIn: (members) => memberAt(config.advertisePeerUrls, members, addressOf),
@@ -195,7 +199,7 @@ export class PeerRejoining implements Rejoining {
     return reason === undefined ? step : { kind: "wait", reason };
   }
 
-  #report(text: string, mayBeFirstStart = false, mayBootstrap = false): void {
+  #report(text: string, mayHaveLostNothing = false, mayBootstrap = false): void {
     const { clock, logger, waiting } = this.#dependencies;
     const atMs = clock.monotonicMs();
     this.#waitsSinceMs ??= atMs;
@@ -205,7 +209,7 @@ export class PeerRejoining implements Rejoining {
     if (isRepeated && atMs - logged.atMs < REPEAT_LOG_MS) return;
     this.#logged = { text, atMs, isUsual };
     waiting(text);
-    const message = mayBeFirstStart
+    const message = mayHaveLostNothing
       ? "waiting to bootstrap or rejoin a cluster"
       : "this member has lost its data, and joins again";
     logger.log(isUsual ? "info" : "warn", CALLER, message, { step: text });

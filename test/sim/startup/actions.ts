@@ -42,6 +42,19 @@ const RANDOM_ID_MIN = 100;
 const isReady = ({ volume, hasBackups }: Machine): boolean =>
   volume.state === "empty" && volume.marker === undefined && !hasBackups;
 
+/** The IDs under which these machines run in a cluster. */
+function runningIds(
+  world: World,
+  running: readonly number[],
+  cluster: number | undefined,
+): bigint[] {
+  return running
+    .map((at) => machineOf(world, at).volume)
+    .flatMap(({ state, id, cluster: own }) =>
+      state === "intact" && own === cluster && id !== undefined ? realId(id) : [],
+    );
+}
+
 function reportOf(peer: Machine, of: number, asker: Volume, at: number): PeerReport {
   const { volume } = peer;
   const named = { name: urlOf(of), urls: [urlOf(of)] };
@@ -53,6 +66,8 @@ function reportOf(peer: Machine, of: number, asker: Volume, at: number): PeerRep
     members: membersOf(volume.log),
     own: memberAt(volume.log, at),
     isUnused: isUnused(volume),
+    memberId: realId(volume.id ?? 0),
+    hasSameToken: true,
     isOwnIdRemoved: volume.log.split(" ").includes(`remove:${asker.id}`),
   };
 }
@@ -116,6 +131,8 @@ export function startupStates(
   if (volume.state !== "empty" && volume.cluster !== cluster) {
     throw new Violation("gives up its data for another cluster", world);
   }
+  if (step.kind === "remove" && runningIds(world, reached, cluster).includes(step.id))
+    throw new Violation("removes a member that runs", world);
   const marked = withVolume(world, at, { marker: cluster });
   if (step.kind !== "join") return [marked, ...propose(rules, marked, at, step, reached)];
   const withoutWal = withVolume(marked, at, {
@@ -127,6 +144,29 @@ export function startupStates(
   });
   const created = withVolume(moved, at, { state: "intact", cluster, id: modelId(step.id) });
   return [marked, withoutWal, moved, created, withVolume(created, at, { marker: undefined })];
+}
+
+/**
+ * An empty member of another installation has the URL of a machine, and reaches the other machines. It
+ * must change nothing if that machine runs, or if it has another token.
+ */
+export function checkStrangers(rules: Rules, world: World): void {
+  const all = world.machines.map((_, at) => at);
+  for (const at of all) {
+    const others = all.filter((each) => each !== at);
+    const view = viewOf(withMachine(world, at, { volume: EMPTY }), at, others);
+    const { state, cluster } = machineOf(world, at).volume;
+    const connectedIds = runningIds(world, [at], cluster);
+    const withReports = (change: object) => view.peers.map((peer) => ({ ...peer, ...change }));
+    const clone = { ...view, peers: withReports({ connectedIds }) };
+    const initial = view.initial && { ...view.initial, ownId: 99n };
+    const foreigner = { ...view, initial, peers: withReports({ hasSameToken: false }) };
+    const cloneStep = state === "intact" ? rules.startupStep(clone) : undefined;
+    if (cloneStep && "id" in cloneStep && connectedIds.includes(cloneStep.id))
+      throw new Violation("a stranger takes the place of a member that runs", world);
+    if ("voters" in rules.startupStep(foreigner))
+      throw new Violation("a stranger enters another cluster", world);
+  }
 }
 
 function bootstrap(world: World, at: number, cluster: number): World {

@@ -29,7 +29,12 @@ function subsetsOf(items: readonly number[]): number[][] {
 const positionsOf = (world: World): number[] => world.machines.map((_, at) => at);
 
 /** Checks every state that can follow these; returns how many there are. */
-export function exploreAll(rules: Rules, starts: Iterable<World>, checksProgress = true): number {
+export function exploreAll(
+  rules: Rules,
+  starts: Iterable<World>,
+  checksProgress = true,
+  check?: (rules: Rules, world: World) => void,
+): number {
   const seen = new Set<string>();
   const healing = new Set<string>();
   const open: World[] = [];
@@ -50,6 +55,7 @@ export function exploreAll(rules: Rules, starts: Iterable<World>, checksProgress
           if (!subset.includes(at)) startupStates(rules, world, at, subset).forEach(add);
       }
       for (const at of all) machineStates(world, at).forEach(add);
+      check?.(rules, world);
       if (checksProgress) checkProgress(rules, world, healing);
     }
   }

@@ -7,6 +7,7 @@ import { describe, expect, test } from "vitest";
 import * as real from "../../../src/core/startup/index.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
+import { checkStrangers } from "./actions.ts";
 import { exploreAll, exploreRandomly } from "./explore.ts";
 import {
   afterFaults,
@@ -29,7 +30,28 @@ function explore(rules: Rules, all: Iterable<readonly DiskKind[]>, faults = 0): 
   );
 }
 
+/** The first machine has the volume of the second, whose own disk is in any state. */
+function exploreWrongVolume(rules: Rules): number {
+  const starts = (["empty", "without WAL", "rolled back"] as const).flatMap(
+    (kind) => afterFaults(rules, ["of the next machine", kind, "intact"], 0) ?? [],
+  );
+  return exploreAll(rules, starts, false);
+}
+
+function exploreStrangers(rules: Rules): number {
+  const start = afterFaults(rules, ["intact", "intact", "empty"], 0) as World;
+  return exploreAll(rules, [start], false, checkStrangers);
+}
+
 describe("three members", () => {
+  test("with a volume at the wrong machine", () => {
+    expect(exploreWrongVolume(real)).toBeGreaterThanOrEqual(3);
+  });
+
+  test("with a stranger at a member's URL, at any step of a rejoin", () => {
+    expect(exploreStrangers(real)).toBeGreaterThan(10);
+  });
+
   test("with any disks", () => {
     expect(explore(real, triples(allKinds))).toBeGreaterThan(10_000);
   });
@@ -63,6 +85,18 @@ test("five members with any disks and up to three further faults", () => {
 
 describe("the model finds the violation when", () => {
   const withStep = (startupStep: Rules["startupStep"]): Rules => ({ ...real, startupStep });
+
+  test.each([
+    ["memberId", exploreWrongVolume, "removes a member that runs"],
+    ["connectedIds", exploreStrangers, "takes the place of a member that runs"],
+    ["hasSameToken", exploreStrangers, "enters another cluster"],
+  ])("peers do not report %s", (field, exploreWith, violation) => {
+    const rules = withStep((view) => {
+      const peers = view.peers.map((peer) => ({ ...peer, [field]: undefined }));
+      return real.startupStep({ ...view, peers });
+    });
+    expect(() => exploreWith(rules)).toThrow(violation);
+  });
 
   test("an empty member bootstraps because nobody responds", () => {
     const rules = withStep((view) =>

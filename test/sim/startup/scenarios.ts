@@ -33,9 +33,12 @@ export const operatorKinds = [
   "recovered",
   "from another cluster",
 ] as const;
-/** The last kind is what corruption would lead to if a start missed it. */
+/** `rolled back unnoticed` is what corruption would lead to if a start missed it. */
 export type DiskKind =
-  (typeof faultKinds)[number] | (typeof operatorKinds)[number] | "rolled back unnoticed";
+  | (typeof faultKinds)[number]
+  | (typeof operatorKinds)[number]
+  | "rolled back unnoticed"
+  | "of the next machine";
 
 function machineWith(rules: Rules, kind: DiskKind, at: number, count: number): Machine {
   const initial = initialLog(count);
@@ -56,6 +59,8 @@ function machineWith(rules: Rules, kind: DiskKind, at: number, count: number): M
     case "lagging":
     case "rolled back unnoticed":
       return { volume: { ...intact, log: started } };
+    case "of the next machine":
+      return { volume: { ...intact, id: initialId((at + 1) % count) } };
     case "empty":
       return { volume: EMPTY };
     case "empty with backups":
