@@ -44,3 +44,8 @@ function fingerprint({ store, leases, auth }: Engines): string {
   const hash = crc32c(Buffer.from(rest), lastChange);
   return `${revision}.${keyCount}.${(hash >>> 0).toString(16)}`;
 }
+
+/** Whether a `memberFingerprint` is that of a store without writes. */
+export function isOfEmptyStore(initialFingerprint: string | undefined): boolean {
+  return initialFingerprint?.startsWith("1.0.") === true;
+}

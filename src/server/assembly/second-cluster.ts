@@ -5,18 +5,27 @@ import { markLostEntries } from "../../member/index.ts";
 import { createHostLookup } from "../../platform/host-lookup.ts";
 import { FormerCluster, fetchStrangersCluster, memberAt } from "../peers/index.ts";
 import type { MemberBase } from "./base.ts";
+import { isOfEmptyStore } from "./fingerprint.ts";
 
 /** A caller that does not respond delays a first start by this time, and a second for each further URL. */
 const CALLER_MS_MAX = 2000;
 
 /**
- * Stops a member that has bootstrapped a second cluster at its place in another one. Undefined after any
- * other start: a restore beside the old members is deliberate, and so is a restart.
+ * Stops a member that has bootstrapped a second cluster at its place in another one, in this run or an
+ * earlier one. Undefined unless its cluster began empty and has never had another member: a restore or a
+ * forced start beside the old members is deliberate.
  */
-export function watchForFormerCluster(base: MemberBase): FormerCluster | undefined {
-  const { config, client, state, engines, disk, paths, timers, failed } = base;
-  if (state.hasBootstrappedAlone !== true) return undefined;
-  const { membership } = state;
+export function watchForFormerCluster(
+  base: MemberBase,
+  initialFingerprint: string | undefined,
+): FormerCluster | undefined {
+  const { config, client, state, engines, member, disk, paths, timers, failed } = base;
+  const { membership, hasBootstrappedAlone = false } = state;
+  const wasAlwaysAlone = (): boolean => membership.size <= 1 && membership.removed().length === 0;
+  if (!hasBootstrappedAlone && !(isOfEmptyStore(initialFingerprint) && wasAlwaysAlone()))
+    return undefined;
+  // After a restart, the WAL may add a member that the store does not list yet.
+  const knowsMembers = (): boolean => hasBootstrappedAlone || member.loop.isReadyLeader;
   return new FormerCluster({
     timers,
     failed,
@@ -25,8 +34,7 @@ export function watchForFormerCluster(base: MemberBase): FormerCluster | undefin
       const named = members.filter(({ name }) => name === config.name);
       return memberAt(config.advertisePeerUrls, named, createHostLookup({ repeatsMax: 0 }));
     },
-    isStranger: (id) =>
-      membership.size <= 1 && id !== state.identity.memberId && !membership.isRemoved(id),
+    isStranger: (id) => knowsMembers() && wasAlwaysAlone() && id !== state.identity.memberId,
     isUnused: () => engines.store.currentRevision <= 1,
     found: ({ clusterId, members }) => {
       const list = members.flatMap(({ name, peerUrls }) =>

@@ -30,7 +30,7 @@ export interface FormerClusterOptions {
   readonly failed: (error: Error) => void;
 }
 
-/** Finds out whether a member that has just bootstrapped alone is a member of a cluster that calls it. */
+/** Finds out whether a member that has bootstrapped alone is a member of a cluster that calls it. */
 export class FormerCluster {
   readonly #options: FormerClusterOptions;
   readonly #checks = new Map<bigint, Promise<void>>();
