@@ -83,6 +83,12 @@ groups:
         annotations:
           summary: "{{ $labels.member }} has found corruption in {{ $labels.file }}; check its disk"
           runbook_url: docs/alerts.md#etcdcorruptiondetected
+      - alert: EtcdMemberRejoined
+        expr: etcdx_last_rejoin_seconds > 0 and time() - etcdx_last_rejoin_seconds < 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has lost its data, and rejoined under a new ID; check its data directory"
+          runbook_url: docs/alerts.md#etcdmemberrejoined
       - alert: EtcdStoreCorrupt
         expr: etcdx_store_corrupt == 1
         for: 5m

@@ -175,6 +175,13 @@ const CASES: readonly [expected: string, facts: Facts][] = [
     "warning n1 has backups of another timeline next to its own",
     factsWith([{ metrics: { isTimelineAmbiguous: true } }]),
   ],
+  [
+    "warning n1 has lost its data, and rejoined under a new ID",
+    factsWith([
+      { metrics: { rejoinedMs: NOW_MS - HOUR_MS } },
+      { metrics: { rejoinedMs: NOW_MS - 24 * HOUR_MS } },
+    ]),
+  ],
   ["warning n1 has an overdue scrub", factsWith([{ metrics: { scrubOverdueMs: 1000 } }])],
   [
     "critical n1 has a certificate that expires in 1 h",

@@ -49,7 +49,12 @@ const CHECKS: Readonly<Record<string, readonly Rule[]>> = {
   backups: [upkeep.backupAttempts, upkeep.archive, upkeep.gaps, upkeep.timelines, upkeep.backupAge],
   certificates: [configuration.certificates],
   load: [speed.load],
-  membership: [availability.learners, availability.voterCount, availability.advertisedUrls],
+  membership: [
+    availability.learners,
+    availability.voterCount,
+    availability.advertisedUrls,
+    upkeep.rejoins,
+  ],
   clocks: [speed.clocks],
   lag: [speed.lag],
   compaction: [storage.compaction],

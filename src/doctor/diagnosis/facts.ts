@@ -70,6 +70,8 @@ const metrics = object({
   /** Why it sends its clients to other members, while it does. */
   redirectReason: optional(text),
   corruptFile: optional(text),
+  /** When it last joined under a new ID, after losing its data. */
+  rejoinedMs: maybe,
   leaderChanges: maybe,
   compactRevision: maybe,
   /** The time of the last compaction since its start. */

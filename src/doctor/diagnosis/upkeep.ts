@@ -10,6 +10,8 @@ import { eachWith, type Outcome, PASSED, type Rule, skipped, unknown } from "./f
 const NO_BACKUPS = skipped("etcd does not schedule backups");
 const NO_SCRUBS = skipped("etcd does not scrub its store");
 const MEMORY_SHORT = 0.9;
+/** As long as the alert lasts. */
+const REJOIN_SHOWN_MS = 86_400_000;
 const BACKUP_WARNING = {
   severity: "warning",
   command: "etcdx util snapshot list BACKUP_DIR -w table",
@@ -128,6 +130,24 @@ export const corruption = eachEtcdx(NO_SCRUBS, ({ corruptFile }) => {
     page: "corruption.md",
   };
 });
+
+/** A rejoin hides its cause. With a wrong `--data-dir`, a rolling restart would leave all data behind unnoticed. */
+export const rejoins: Rule = ({ members, atMs }) =>
+  members.flatMap((member): Outcome[] => {
+    const ageMs = atMs - (member.metrics?.rejoinedMs ?? -Infinity);
+    if (ageMs >= REJOIN_SHOWN_MS) return [];
+    const finding = {
+      severity: "warning",
+      member,
+      summary: "has lost its data, and rejoined under a new ID",
+      evidence: `it rejoined ${spanText(Math.max(ageMs, 0))} ago; this is reported for a day`,
+      advice:
+        "It has lost its data, and rejoined. Unless its disk was replaced, make sure that --data-dir is right and on a persistent volume before you restart another member. On its machine:",
+      command: "df -h",
+      page: "alerts.md#etcdmemberrejoined",
+    } as const;
+    return [finding];
+  });
 
 export const scrubAge = eachEtcdx(NO_SCRUBS, ({ scrubOverdueMs }, name) => {
   if (scrubOverdueMs === undefined) return unknown(`${name} does not report its scrub`);

@@ -88,6 +88,7 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
     corruptFile: series("etcdx_corruption_detected_seconds")
       .find((each) => nowMs - each.value * 1000 < CORRUPTION_SHOWN_MS)
       ?.label("file"),
+    rejoinedMs: inMs(value("etcdx_last_rejoin_seconds")) || undefined,
     isEtcdx,
     quotaBytes: value("etcd_server_quota_backend_bytes"),
     puts: bucketsOf(lines, PUTS),

@@ -14,6 +14,7 @@ const scrapeOf = (server: string): string =>
 
 /** The clock comes from a header, and these voters have found no corruption and redirect no clients. */
 const NOT_RECORDED = [
+  "rejoinedMs",
   "snapshotReceivers",
   "gaps",
   "busyThread",

@@ -3,10 +3,16 @@
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../api/gen/etcdserverpb.ts";
 import { ETCD_VERSION, withoutPatch } from "../../api/versions.ts";
 import type { CorruptionError } from "../../core/backend/index.ts";
-import type { Member } from "../../core/membership/index.ts";
+import { type Member, secondsSinceJoining } from "../../core/membership/index.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
 import type { RepairView } from "../../core/startup/index.ts";
-import { outvotedError, readMemberFiles, removeMemberFile } from "../../member/index.ts";
+import {
+  type MemberFiles,
+  memberFilePath,
+  outvotedError,
+  readMemberFiles,
+  removeMemberFile,
+} from "../../member/index.ts";
 import { CORRECTED_TEXT, markCorrupt, recordCorruption } from "../bootstrap/index.ts";
 import {
   CorruptionCheck,
@@ -76,11 +82,22 @@ export function watchStore(assembly: Assembly): Scrubber {
   metrics.collectEach("etcdx_corruption_detected_seconds", (emit) => {
     if (last !== undefined) emit(last.timeMs / 1000, config.name, last.file);
   });
+  const rejoinedSeconds = lastRejoinSeconds(assembly, atStart);
+  metrics.collect("etcdx_last_rejoin_seconds", () => rejoinedSeconds);
   metrics.collect("etcdx_last_scrub_seconds", () => scrubber.finishedMs / 1000);
   metrics.collect("etcdx_store_checksums_complete", () => Number(backend.hasAllChecksums));
   metrics.collect("etcdx_scrub_overdue_seconds", () => scrubber.overdueMs / 1000);
   metrics.collect("etcdx_store_corrupt", () => Number(storeHealth.needsOperator));
   return scrubber;
+}
+
+/** The time in an ID repeats after 194 days, and that of a file changes when it is copied. The earlier one is right. */
+function lastRejoinSeconds({ disk, paths, clock }: Assembly, { rejoinedIds }: MemberFiles): number {
+  const nowSeconds = Math.floor(clock.unixMs() / 1000);
+  const ageSeconds = secondsSinceJoining(rejoinedIds.at(-1) ?? 0n, nowSeconds);
+  if (ageSeconds === undefined) return 0;
+  const writtenMs = disk.stat(memberFilePath(paths, "rejoined"))?.modifiedMs ?? Infinity;
+  return Math.min(nowSeconds - ageSeconds, Math.floor(writtenMs / 1000));
 }
 
 function storeRepair(assembly: Assembly): StoreRepair {

@@ -293,6 +293,7 @@ class Others implements Rejoining {
     if (before === "started") throw new Error("cut off");
     return {
       kind: "join",
+      isRejoin: true,
       joining: { identity: { memberId: NEW_ID, clusterId: 1n }, members: [] },
     };
   }

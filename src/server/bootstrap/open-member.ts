@@ -224,7 +224,7 @@ async function beginPlanned(
     const bootstrapMode: BootstrapMode = { kind: "found", founding: async () => plan.founding };
     return begin(disk, paths, { ...options, bootstrapMode });
   }
-  recordRejoin(disk, paths, plan.joining.identity.memberId);
+  if (plan.isRejoin) recordRejoin(disk, paths, plan.joining.identity.memberId);
   moveDataAside(disk, paths, options.logger);
   const bootstrapMode: BootstrapMode = { kind: "join", joining: async () => plan.joining };
   const opened = await begin(disk, paths, { ...options, bootstrapMode });

@@ -33,7 +33,12 @@ export interface LocalDisk {
 export type StartPlan =
   | { readonly kind: "resume" }
   | { readonly kind: "bootstrap"; readonly founding: FoundingOptions }
-  | { readonly kind: "join"; readonly joining: Joining };
+  | {
+      readonly kind: "join";
+      readonly joining: Joining;
+      /** False for a new member, which has lost nothing. */
+      readonly isRejoin: boolean;
+    };
 
 /** Decides with the peers how a member with `--rejoin` starts; waits for as long as that takes. */
 export interface Rejoining {

@@ -83,7 +83,8 @@ export class PeerRejoining implements Rejoining {
   readonly state = new StartupState();
   readonly #dependencies: RejoiningDependencies;
   #timeoutMs = TIMEOUT_MS_MIN;
-  #isLateFirstStart = false;
+  /** Whether the ID that this process has removed had ever run. If not, this is a late first start. */
+  #removedId: "none" | "started" | "unstarted" = "none";
   #waitsSinceMs: number | undefined;
   #logged = { text: "", atMs: 0, isUsual: false };
 
@@ -125,7 +126,7 @@ export class PeerRejoining implements Rejoining {
         if (step.kind === "remove" || step.kind === "add") await this.#propose(step);
         else {
           this.#dependencies.waiting(quorumReason(local, peers));
-          return planOf(step, founding);
+          return planOf(step, founding, !isNew || this.#removedId === "started");
         }
       }
       await pause(timers, PAUSE_MS);
@@ -219,9 +220,9 @@ export class PeerRejoining implements Rejoining {
   async #propose(step: Change): Promise<void> {
     const { client, clock } = this.#dependencies;
     const peerUrls = this.#peerUrls;
-    if (step.kind === "remove") this.#isLateFirstStart = !step.hasStarted;
+    if (step.kind === "remove") this.#removedId = step.hasStarted ? "started" : "unstarted";
     // The time in the ID limits how often a member rejoins; a late first start does not count.
-    const earlier = this.#isLateFirstStart ? REJOIN_INTERVAL_SECONDS : 0;
+    const earlier = this.#removedId === "unstarted" ? REJOIN_INTERVAL_SECONDS : 0;
     // Also the sender, which must not be a removed ID.
     const id = futureVoterId(peerUrls, Math.floor(clock.unixMs() / 1000) - earlier, sha1);
     const member = { id, peerUrls, name: "", clientUrls: [] };
@@ -259,12 +260,13 @@ export class PeerRejoining implements Rejoining {
 function planOf(
   step: Extract<StartupStep, { kind: "resume" | "bootstrap" | "join" }>,
   founding: FoundingOptions | undefined,
+  isRejoin: boolean,
 ): StartPlan {
   if (step.kind === "resume") return step;
   const { clusterId } = step;
   if (step.kind === "join") {
     const identity = { memberId: step.id, clusterId };
-    return { kind: "join", joining: { identity, members: step.members } };
+    return { kind: "join", joining: { identity, members: step.members }, isRejoin };
   }
   invariant(founding !== undefined, "only a member with an initial cluster bootstraps");
   return { kind: "bootstrap", founding: { ...founding, clusterId } };

@@ -76,6 +76,9 @@ export const runtimeMetrics = {
     "Unix time at which this member last found corruption in one of its files; absent if never.",
     ["member", "file"],
   ),
+  etcdx_last_rejoin_seconds: gauge(
+    "Unix time at which this member last joined under a new ID, after losing its data; 0 if never.",
+  ),
   etcdx_scrub_overdue_seconds: gauge(
     "By how much the current scrub of the store has exceeded --scrub-interval.",
   ),

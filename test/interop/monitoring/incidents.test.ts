@@ -33,8 +33,10 @@ import { MonitoredCluster } from "./monitored-cluster.ts";
 import type { DoctorFinding } from "./operator.ts";
 import { HEALTHY, OVERLOAD_ALERTS, withoutOverload } from "./overload.ts";
 import { JOB } from "./prometheus.ts";
+import { rejoinIncident } from "./rejoin-incident.ts";
 import { hasPrometheus, ROOT, rules } from "./rules.ts";
 
+const alerting = [...incidents, rejoinIncident];
 const YEAR_MS = 365 * 86_400_000;
 const POLL = { interval: 500 };
 const LOAD_CLIENTS = 4;
@@ -45,6 +47,7 @@ const HEALTHY_SECONDS = 25;
 
 /** The incidents whose finding outlasts its cause, so that only its command is run. */
 const NOT_ENDED = {
+  "a member that starts without its volume": "the finding covers the last day",
   "a member that gets little CPU time": "the finding covers the last two minutes",
   "a lost sector in the only copy of a value": "the finding covers the last day",
 };
@@ -86,7 +89,7 @@ test("each alert has an incident", () => {
   const names = rules
     .map(({ alert }) => alert)
     .filter((name) => !/^Etcd(Observer|ArchiveGap|BackupBehind|BackupStopped)/.test(name));
-  expect(new Set(incidents.flatMap(({ alerts = [] }) => alerts))).toEqual(new Set(names));
+  expect(new Set(alerting.flatMap(({ alerts = [] }) => alerts))).toEqual(new Set(names));
 });
 
 describe.runIf(canRun).each(["etcdx", "etcd"])("%s", { timeout: 300_000 }, (program) => {
@@ -119,7 +122,7 @@ describe.runIf(canRun).each(["etcdx", "etcd"])("%s", { timeout: 300_000 }, (prog
     }
   });
 
-  const possible = [...incidents, ...doctorIncidents].filter(({ onEtcd }) =>
+  const possible = [...alerting, ...doctorIncidents].filter(({ onEtcd }) =>
     isEtcd ? onEtcd !== undefined : onEtcd !== "only",
   );
   test.each(possible)("$name", async ({ members, sideEffects = [], finding, ...incident }) => {

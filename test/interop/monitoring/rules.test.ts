@@ -108,6 +108,8 @@ const cases: readonly [name: string, change: Series, ...alerts: string[]][] = [
     { 'etcdx_corruption_detected_seconds member="a"': NOW - 60 },
     "EtcdCorruptionDetected",
   ],
+  ["a rejoin", { etcdx_last_rejoin_seconds: [NOW - 60, 0, 0] }, "EtcdMemberRejoined"],
+  ["no rejoin", { etcdx_last_rejoin_seconds: 0 }],
   ["old corruption", { 'etcdx_corruption_detected_seconds member="a"': NOW - 2 * DAY }],
   ["corrupt store", { etcdx_store_corrupt: 1 }, "EtcdStoreCorrupt"],
   ["overdue scrub", { etcdx_scrub_overdue_seconds: 601 }, "EtcdScrubOverdue"],

@@ -162,6 +162,9 @@ async function problemsOf(stage: Stage, samples: readonly Sample[]): Promise<str
     if (!isLevel) problems.push(`not level: ${text}`);
   }
   await cluster.admin("doctor --scan").catch(({ stdout, stderr }: Record<string, string>) => {
+    // The run has deleted a member's data, which is reported for a day.
+    const isOnlyRejoin = /^WARNING: 1 problem\n\nWARNING: n2 has lost its data/.test(stdout ?? "");
+    if (isOnlyRejoin && !stdout?.includes("\nUnknown: ")) return;
     problems.push(`doctor says:\n${stdout}${stderr}`);
   });
   await api.stop();
