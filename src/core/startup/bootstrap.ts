@@ -10,11 +10,11 @@ import type {
 } from "./startup-view.ts";
 
 const HAS_BACKUPS =
-  "the data directory is empty, but --backup-dir has backups of an earlier cluster: start the " +
+  "the data directory is empty, but --backup-to or --backup-dir has backups of an earlier cluster: start the " +
   "members that have data, restore a backup, or set --bootstrap-despite-backups to create an empty cluster";
 const BACKUPS_UNKNOWN =
-  "the data directory is empty, and --backup-dir, which may have backups of an earlier cluster, does " +
-  "not respond: check its volume, or set --bootstrap-despite-backups to create an empty cluster";
+  "the data directory is empty, and --backup-to or --backup-dir, which may have backups of an earlier cluster, does " +
+  "not respond with a listing: check the bucket, the volume and their permissions, or set --bootstrap-despite-backups to create an empty cluster";
 
 /** The step of an empty member at a first start; undefined if a cluster is already in use. */
 export function bootstrapStep(

@@ -30,7 +30,7 @@ export interface LocalData {
   readonly marker: StartMarkers["rejoining"];
   /** The IDs that its latest rejoins gave this member. */
   readonly rejoinedIds: readonly bigint[];
-  /** Looked up only for an empty member; `unknown` while the backup directory does not respond. */
+  /** Looked up only for an empty member; `unknown` while the backup directory or the bucket cannot be listed. */
   readonly hasBackups: boolean | "unknown";
 }
 

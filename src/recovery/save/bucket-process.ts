@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The process that copies the backup directory to the bucket.
+// The process that copies the backup directory to the bucket, or looks for backups in it before a bootstrap.
 
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -13,6 +13,7 @@ import * as s3 from "../../platform/s3.ts";
 import { systemClock as clock } from "../../platform/system-clock.ts";
 import { systemTimers as timers } from "../../platform/system-timers.ts";
 import { serveParentProcess } from "../../platform/worker-process.ts";
+import { backupsAmong } from "../files/index.ts";
 import type { BackupJob } from "./backup-process.ts";
 import { BucketMirror } from "./bucket-mirror.ts";
 import { BucketPosition } from "./bucket-position.ts";
@@ -28,6 +29,17 @@ export interface BucketParent extends LoggingParent, OwnLogParent {
 }
 
 export type BucketCalls = Pick<BucketMirror, "continues" | "nextSegment" | "reconcile" | "upload">;
+
+/** The calls of a process without a job, which changes neither the bucket nor the member's files. */
+export interface ProbeCalls {
+  hasBackups(url: string): Promise<boolean>;
+}
+
+async function hasBackups(url: string): Promise<boolean> {
+  for await (const page of s3.listPages(url))
+    if (backupsAmong(page.map(({ name }) => name)).length > 0) return true;
+  return false;
+}
 
 function bucketCalls({ config, paths }: BackupJob, parent: CallChannel<BucketParent>): BucketCalls {
   // Listings produce much garbage, for which V8 would size the heap by the machine's memory.
@@ -64,4 +76,6 @@ function bucketCalls({ config, paths }: BackupJob, parent: CallChannel<BucketPar
   };
 }
 
-serveParentProcess(bucketCalls);
+serveParentProcess((job: BackupJob | undefined, parent: CallChannel<BucketParent>) =>
+  job === undefined ? ({ hasBackups } satisfies ProbeCalls) : bucketCalls(job, parent),
+);

@@ -15,6 +15,7 @@
  */
 
 export { BackupJobs } from "./backup-jobs.ts";
+export { BackupProbe } from "./backup-probe.ts";
 export { BackupStatus } from "./backup-status.ts";
 export type { BackupChunk, BackupSource } from "./backup-store.ts";
 export {

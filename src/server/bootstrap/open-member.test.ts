@@ -281,7 +281,6 @@ const NEW_ID = 7n;
 
 /** A cluster that removes the old ID, and is cut off before it adds the new one. */
 class Others implements Rejoining {
-  readonly backupDir = undefined;
   place: "started" | "removed" = "started";
 
   async plan(disk: LocalDisk): Promise<StartPlan> {
@@ -350,7 +349,7 @@ test.each([
   TIMEOUT_MS,
 );
 
-const resuming: Rejoining = { backupDir: undefined, plan: async () => ({ kind: "resume" }) };
+const resuming: Rejoining = { plan: async () => ({ kind: "resume" }) };
 
 test("a member resumes despite its rejoin marker, but not with lost entries", async () => {
   const world = new World(join(tempDir(), "w"));

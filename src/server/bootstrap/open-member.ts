@@ -36,7 +36,6 @@ import {
   recordRejoin,
   removeMemberFile,
 } from "../../member/index.ts";
-import { BackupProbe } from "./backup-probe.ts";
 import { type CheckDataOptions, checkData } from "./check-data.ts";
 import { withoutLog } from "./check-position.ts";
 import { checkStore, corruptStoreError } from "./check-store.ts";
@@ -67,7 +66,13 @@ import {
 import { rebuildIfDerived } from "./rebuild-derived.ts";
 import { rebuildFromWal } from "./rebuild-from-wal.ts";
 import { placeReceivedStore } from "./received-store.ts";
-import { localDisk, moveDataAside, type Rejoining, type StartPlan } from "./rejoin.ts";
+import {
+  type BackupSearch,
+  localDisk,
+  moveDataAside,
+  type Rejoining,
+  type StartPlan,
+} from "./rejoin.ts";
 
 const CALLER = "bootstrap/open-member.ts";
 
@@ -91,6 +96,8 @@ export interface OpenMemberOptions extends StateOptions {
   readonly clusterAt?: ClusterAt;
   /** Has a member whose data is lost or corrupt join its cluster again. */
   readonly rejoining?: Rejoining | undefined;
+  /** With `rejoining`, keeps an empty member from creating a cluster beside backups. */
+  readonly searchBackups?: (() => BackupSearch) | undefined;
   readonly logger: Logger;
 }
 
@@ -180,8 +187,7 @@ async function askPeers(
     logger.log("error", CALLER, text, { "data-dir": paths.data, error: fault.error.message });
     recordCorruption(disk, paths, fault.error);
   }
-  const { backupDir } = rejoining;
-  const backups = backupDir === undefined ? undefined : new BackupProbe(backupDir);
+  const backups = options.searchBackups?.();
   const plan = await rejoining
     .plan(localDisk(disk, paths, { backups, corruption }))
     .finally(() => backups?.stop());

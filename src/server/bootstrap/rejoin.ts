@@ -14,7 +14,6 @@ import {
   readMemberFiles,
   removeMemberFile,
 } from "../../member/index.ts";
-import type { BackupProbe } from "./backup-probe.ts";
 import { DataDirError, type DataPaths, dataPaths } from "./data-dir.ts";
 import { localData } from "./local-data.ts";
 import type { FoundingOptions, Joining } from "./member-state.ts";
@@ -40,9 +39,14 @@ export type StartPlan =
       readonly isRejoin: boolean;
     };
 
+/** Looks for backups of an earlier cluster, until it is stopped. */
+export interface BackupSearch {
+  hasBackups(): Promise<LocalData["hasBackups"]>;
+  stop(): void;
+}
+
 /** Decides with the peers how a member with `--rejoin` starts; waits for as long as that takes. */
 export interface Rejoining {
-  readonly backupDir: string | undefined;
   plan(disk: LocalDisk): Promise<StartPlan>;
 }
 
@@ -52,7 +56,7 @@ export function localDisk(
   {
     backups,
     corruption,
-  }: { readonly backups?: BackupProbe | undefined; readonly corruption?: KnownCorruption } = {},
+  }: { readonly backups?: BackupSearch | undefined; readonly corruption?: KnownCorruption } = {},
 ): LocalDisk {
   return {
     inspect: async () => {

@@ -92,11 +92,6 @@ export class PeerRejoining implements Rejoining {
     this.#dependencies = dependencies;
   }
 
-  get backupDir(): string | undefined {
-    const { backups, bootstrapsDespiteBackups } = this.#dependencies.config;
-    return bootstrapsDespiteBackups ? undefined : backups?.directory;
-  }
-
   async plan(disk: LocalDisk): Promise<StartPlan> {
     const { clock, timers } = this.#dependencies;
     const first = await disk.inspect();

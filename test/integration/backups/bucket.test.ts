@@ -31,6 +31,8 @@ import {
   S3Server,
   SECRET_KEY,
 } from "../../support/harness/s3-server.ts";
+import { etcdxCommand } from "../../support/harness/server-command.ts";
+import { ServerProcess } from "../../support/harness/server-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
 import { runOther } from "../commands/run-ctl.ts";
@@ -154,7 +156,8 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
     async (fault) => {
       const { s3, uploaded } = await bucket();
       s3.fault = () => fault;
-      const { etcd, clientUrl, lines, archived } = await archivedMember(TO_BUCKET);
+      const flags = [TO_BUCKET, "--bootstrap-despite-backups"];
+      const { etcd, clientUrl, lines, archived } = await archivedMember(...flags);
       await archived(await etcd.put("k", "during"));
       await vi.waitFor(
         async () => expect(await readMetric(clientUrl, "etcdx_archive_failing")).toBe(1),
@@ -171,6 +174,21 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
     },
   );
 
+  test("keeps a member that has lost its volume from creating an empty cluster", async () => {
+    const { s3, uploaded } = await bucket();
+    const first = await archivedMember(TO_BUCKET);
+    await uploaded(await first.etcd.put("k", "v"));
+    await first.stop();
+    s3.fault = () => "deny";
+    const [dataDir, args] = [tempDir(), [`--backup-dir=${tempDir()}`, TO_BUCKET]];
+    const empty = await ServerProcess.begin(etcdxCommand(), { dataDir, args });
+    onTestFinished(() => empty.dispose());
+    await empty.logged("failed to look for backups in --backup-to");
+    s3.heal();
+    await empty.logged("has backups of an earlier cluster");
+    expect(existsSync(join(dataDir, "member/wal"))).toBe(false);
+  });
+
   test("keeps --backup-keep backups with their segments, and goes on if it forbids deleting", async () => {
     const { s3, backups, uploaded } = await bucket();
     const foreign = ["etcd-2020-01-01T000000Z-ff.1.1-2-4-1.db", "notes"];
@@ -179,6 +197,7 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
     s3.fault = ({ method }) => (method === "DELETE" ? "deny" : undefined);
     const { etcd, lines, clientUrl } = await archivedMember(
       TO_BUCKET,
+      "--bootstrap-despite-backups",
       "--backup-interval=1s",
       "--backup-keep=2",
     );
