@@ -29,6 +29,7 @@ export {
   markLostEntries,
   markRejoining,
   markRunning,
+  markUnconfirmed,
   memberFilePath,
   readMemberFiles,
   recordRejoin,

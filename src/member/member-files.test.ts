@@ -37,6 +37,7 @@ test("the files of 0.11.0 keep their meaning", () => {
     rejoining: { clusterId: 0xc1n },
     corruption: { kind: "contradicted", report },
     wasForced: true,
+    isUnconfirmed: false,
     crashes: 3,
     rejoinedIds: [0xaccede0000010001n, 0xaccede0000020002n],
     fingerprint: { identity: { clusterId: 0xc1n, memberId: 0xan }, initialFingerprint: "1.0.ff" },

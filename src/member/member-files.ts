@@ -13,6 +13,7 @@
 // | `rejoining`       | the sentence of `rejoinSentence`                                        |
 // | `corrupt`         | a message; it contains `CONTRADICTED` only for a contradicted store     |
 // | `forced`          | its existence                                                           |
+// | `unconfirmed`     | its existence                                                           |
 // | `running`         | its length, so that it needs no space on a full disk                    |
 // | `rejoined`        | a member ID on each line                                                |
 // | `origin`          | one line: the cluster ID, the member ID, and the fingerprint or `-`     |
@@ -31,6 +32,8 @@ export interface MemberFiles extends StartMarkers {
   readonly corruption: CorruptionMarker | undefined;
   /** Whether the last start had `--force-new-cluster`. */
   readonly wasForced: boolean;
+  /** Whether it has bootstrapped without `--rejoin`, and no peer has confirmed since that it had never run. */
+  readonly isUnconfirmed: boolean;
   /** The runs that have ended without a stop since the store was created, checked or closed. */
   readonly crashes: number;
   /** The IDs that its latest rejoins gave this member, the oldest first. An ID includes its time. */
@@ -66,6 +69,7 @@ export type MemberFile =
   | "rejoining"
   | "corrupt"
   | "forced"
+  | "unconfirmed"
   | "running"
   | "rejoined"
   | "origin"
@@ -104,6 +108,7 @@ export function readMemberFiles(disk: Disk, place: Place, { isLenient = false } 
     rejoining: decodeRejoining(read("rejoining")),
     corruption: decodeCorruption(read("corrupt")),
     wasForced: stat("forced") !== undefined,
+    isUnconfirmed: stat("unconfirmed") !== undefined,
     crashes: (stat("running")?.size ?? -1) + 1,
     rejoinedIds: (read("rejoined")?.match(/^[0-9a-f]{16}$/gm) ?? []).map(idOf),
     fingerprint: decodeFingerprint(read("origin")),
@@ -179,6 +184,10 @@ export function markCorruption(disk: Disk, place: Place, { kind, report }: Corru
 
 export function markForced(disk: Disk, place: Place): void {
   writeOnce(disk, place, "forced", "the last start had --force-new-cluster");
+}
+
+export function markUnconfirmed(disk: Disk, place: Place): void {
+  writeOnce(disk, place, "unconfirmed", "no peer has confirmed yet that this member is new");
 }
 
 /** Counts this run as a crash until `running` is removed. A power failure is no reason to suspect the store, so this is not synced. */

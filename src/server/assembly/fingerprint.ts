@@ -7,7 +7,7 @@ import type { MemberBase } from "./base.ts";
 import type { Engines } from "./engines.ts";
 
 /** The term of the entries that a bootstrap or a restore writes. */
-const INITIAL_TERM = 1;
+export const INITIAL_TERM = 1;
 
 /**
  * A fingerprint of the state with which this member's cluster began, recorded before its first election.

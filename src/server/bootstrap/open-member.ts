@@ -31,6 +31,7 @@ import {
   encodeMetadata,
   markForced,
   markRunning,
+  markUnconfirmed,
   memberFilePath,
   readMemberFiles,
   recordRejoin,
@@ -263,11 +264,14 @@ async function firstState(
   options: OpenMemberOptions,
 ): Promise<(backend: Backend) => MemberState> {
   const { bootstrapMode, wal, learnersMax } = options;
+  removeMemberFile(disk, paths, "unconfirmed");
   if (bootstrapMode.kind === "join") {
     const joining = await bootstrapMode.joining();
     return (backend) => joinMember(disk, paths, backend, joining, options);
   }
   const founding = await bootstrapMode.founding();
+  // With --rejoin, all peers have responded before the bootstrap.
+  if (options.rejoining === undefined && founding.members.length > 1) markUnconfirmed(disk, paths);
   return (backend) => foundMember(disk, paths, backend, { ...founding, wal, learnersMax });
 }
 

@@ -31,6 +31,7 @@
  * (`server/bootstrap/received-store`, also used at a start), certificates (`server/tls`).
  */
 export { bootstrapMode, checkedInitialCluster, joinProblem, memberAt } from "./bootstrap-mode.ts";
+export { FirstContact } from "./first-contact.ts";
 export { FormerCluster } from "./former-cluster.ts";
 export { hexId } from "./headers.ts";
 export { LeaderClient } from "./leader-client.ts";
