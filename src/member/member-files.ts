@@ -91,18 +91,21 @@ export function memberFilePath({ member }: Place, name: MemberFile): string {
 
 /**
  * Throws a `DiskError` for a file that cannot be read, except for `last-corruption`, on which no decision rests.
- * @param isLenient whether such a file counts as empty instead, for tools that work on a failing disk
+ * @param isLenient whether such a file counts as empty instead, for callers that expect a failing disk
  */
 export function readMemberFiles(disk: Disk, place: Place, { isLenient = false } = {}): MemberFiles {
-  const stat = (name: MemberFile) => disk.stat(memberFilePath(place, name));
-  const read = (name: MemberFile, mayFail = isLenient): string | undefined => {
+  const access = <T>(name: MemberFile, use: (path: string) => T, unreadable: T): T => {
     try {
-      return stat(name) && readSmallFile(disk, memberFilePath(place, name));
+      return use(memberFilePath(place, name));
     } catch (error) {
-      if (mayFail && error instanceof DiskError) return "";
+      if (error instanceof DiskError && (isLenient || name === "last-corruption"))
+        return unreadable;
       throw error;
     }
   };
+  const stat = (name: MemberFile) => access(name, (path) => disk.stat(path), undefined);
+  const read = (name: MemberFile) =>
+    access(name, (path) => disk.stat(path) && readSmallFile(disk, path), "");
   return {
     lostEntries: read("lost-entries")?.trim(),
     rejoining: decodeRejoining(read("rejoining")),
@@ -112,7 +115,7 @@ export function readMemberFiles(disk: Disk, place: Place, { isLenient = false } 
     crashes: (stat("running")?.size ?? -1) + 1,
     rejoinedIds: (read("rejoined")?.match(/^[0-9a-f]{16}$/gm) ?? []).map(idOf),
     fingerprint: decodeFingerprint(read("origin")),
-    lastCorruption: decodeRecord(read("last-corruption", true)),
+    lastCorruption: decodeRecord(read("last-corruption")),
   };
 }
 

@@ -37,13 +37,14 @@ export function watchStore(assembly: Assembly): Scrubber {
   const { storeHealth } = member;
   const atStart = readMemberFiles(disk, paths);
   let last = atStart.lastCorruption;
+  const lastRecorded = () => readMemberFiles(disk, paths, { isLenient: true }).lastCorruption;
   const repair = storeRepair(assembly);
   storeHealth.onDiskError = () => repair.begin();
   assembly.cleanup.add(() => repair.stop());
   const found = (finding: CorruptionError): void => {
     const error = markCorrupt(disk, paths, finding, logger)?.message;
     logger.log("error", CALLER, "found corruption in the store", { error });
-    last = readMemberFiles(disk, paths).lastCorruption ?? {
+    last = lastRecorded() ?? {
       timeMs: clock.unixMs(),
       file: paths.storeFile,
       problem: "",
@@ -61,7 +62,7 @@ export function watchStore(assembly: Assembly): Scrubber {
   const repaired = (text: string, pages: readonly number[]): void => {
     logger.log("error", CALLER, text, { path: paths.storeFile, pages: pages.join() });
     recordCorruption(disk, paths, new Error(text));
-    last = readMemberFiles(disk, paths).lastCorruption;
+    last = lastRecorded();
   };
   backend.correctBits({
     // The other one of two members is no quorum.
