@@ -17,3 +17,7 @@ test
     expect(execFileSync("bash", ["-c", `printf %s ${word}`], { encoding: "utf8" })).toBe(text);
   },
 );
+
+test("brackets are quoted, since a shell takes them for a pattern", () => {
+  expect(["a/[xy]", "[::1]:2379"].map(shellWord)).toEqual(["'a/[xy]'", "'[::1]:2379'"]);
+});

@@ -3,7 +3,7 @@
 import { encodeText } from "./byte-text.ts";
 
 const UNPRINTABLE = /\p{C}/u;
-const PLAIN_WORD = /^[\w./:,=@%+[\]-]+$/;
+const PLAIN_WORD = /^[\w./:,=@%+-]+$/;
 
 /** A word for a command that is ready to run: a shell must not run parts of the users' text. */
 export function shellWord(text: string): string {
