@@ -14,6 +14,7 @@ import type { FieldRow, FieldTables } from "../src/kubernetes/field-tables.ts";
 const moduleDir = join(import.meta.dirname, "kubernetes");
 const target = join(import.meta.dirname, "../src/kubernetes/fields.json.br");
 const OBJECT_META = "k8s.io.apimachinery.pkg.apis.meta.v1.ObjectMeta";
+const FIELDS_V1 = "k8s.io.apimachinery.pkg.apis.meta.v1.FieldsV1";
 
 /**
  * A Go struct's information about a field: its name in JSON, which is empty if the field's own
@@ -107,6 +108,8 @@ function main(): void {
       }
     }
   }
+  // Kubernetes 1.38 encodes this message by hand, and its `.proto` file no longer has the field.
+  messages[FIELDS_V1] = [[1, "Raw", "bytes", "one", 0]];
   const tables: FieldTables = { groups, messages };
   const text = JSON.stringify(tables);
   writeFileSync(target, brotliCompressSync(text));

@@ -5,8 +5,8 @@ module etcdx.invalid/kubernetes
 go 1.27.0
 
 require (
-	k8s.io/api v0.37.4
-	k8s.io/apiextensions-apiserver v0.37.4
-	k8s.io/apimachinery v0.37.4
-	k8s.io/kube-aggregator v0.37.4
+	k8s.io/api v0.38.0
+	k8s.io/apiextensions-api v0.38.0
+	k8s.io/apimachinery v0.38.0
+	k8s.io/kube-aggregator v0.38.0
 )
