@@ -9,6 +9,7 @@ import { decodeBytes } from "../base/byte-text.ts";
 import { equalBytes } from "../base/bytes.ts";
 import { exactJson, parseExactJson } from "../base/exact-json.ts";
 import { WireError, WireReader } from "../base/wire-reader.ts";
+import { COMPRESSED, uncompressed } from "./compression.ts";
 import { type FieldRow, fieldTables } from "./field-tables.ts";
 
 const PROTOBUF = Buffer.from("k8s\0");
@@ -40,7 +41,8 @@ const noMembers = (): Members => Object.create(null) as Members;
  * @param isBrief leaves the entries of `managedFields` in protobuf empty, which saves half the time
  */
 export function decodeKubernetes(value: Uint8Array, isBrief = false): Members | undefined {
-  const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
+  const plain = uncompressed(value);
+  const bytes = Buffer.from(plain.buffer, plain.byteOffset, plain.length);
   if (startsWith(bytes, ENCRYPTED)) return { encryptedByKubeApiserver: encryption(bytes) };
   if (startsWith(bytes, PROTOBUF))
     return attempt(() => stored(new WireReader(bytes, PROTOBUF.length), isBrief));
@@ -338,7 +340,7 @@ function unknownBytes(bytes: Uint8Array, depth: number): unknown {
 /** Whether only Kubernetes writes such a value: an encoded or an encrypted object. */
 export function isStoredByKubernetes(value: Uint8Array): boolean {
   const start = Buffer.from(value.subarray(0, ENCRYPTED.length));
-  return [PROTOBUF, ENCRYPTED, CBOR].some((mark) => startsWith(start, mark));
+  return [PROTOBUF, ENCRYPTED, CBOR, COMPRESSED].some((mark) => startsWith(start, mark));
 }
 
 /** A stored value as text, decoded if it is a Kubernetes object, for formats that show values unchanged. */

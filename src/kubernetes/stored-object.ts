@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { binaryString, bytesOf } from "../base/binary-string.ts";
+import { uncompressed } from "./compression.ts";
 import { decodeKubernetes, isStoredByKubernetes, objectRows } from "./decode.ts";
 import { JsonPart } from "./json-parts.ts";
 import { scopeOf } from "./object-key.ts";
@@ -8,6 +9,9 @@ import { type Part, type Scalar, withValue } from "./part.ts";
 import { envelopeOf, messagePart } from "./protobuf-parts.ts";
 
 export const PROTOBUF = "k8s\0";
+
+/** The functions that compare and merge objects are recursive. */
+const DEPTH_MAX = 200;
 
 export interface OwnerReference {
   readonly uid?: string;
@@ -49,6 +53,10 @@ export interface Spec {
   readonly replicas?: number;
   readonly persistentVolumeClaimRetentionPolicy?: { readonly whenScaled?: string };
   readonly renewTime?: string;
+  readonly holderIdentity?: string;
+  readonly parentRef?: { readonly namespace?: string; readonly name?: string };
+  readonly suspend?: boolean;
+  readonly syncPolicy?: { readonly automated?: { readonly enabled?: boolean } };
   readonly versions?: readonly { readonly name?: string; readonly schema?: Spec["validation"] }[];
   /** A definition stores a schema here if all its versions have it. */
   readonly validation?: { readonly openAPIV3Schema?: Schema };
@@ -69,6 +77,7 @@ export interface Status {
 
 /** A value that kube-apiserver has stored, and that can be decoded. */
 export class StoredObject {
+  /** Without compression. */
   readonly value: Uint8Array;
   readonly kind: string;
   readonly apiVersion: string;
@@ -91,13 +100,12 @@ export class StoredObject {
    * @param name the key, as a binary string
    */
   static of(name: string, value: Uint8Array | undefined): StoredObject | undefined {
-    const decoded = value && scopeOf(name) && decodeKubernetes(value);
-    const { uid, ...lists } = (decoded?.["metadata"] ?? {}) as Metadata;
-    const isObject = typeof uid === "string" && typeof decoded?.["kind"] === "string";
-    const hasLists = [lists.finalizers, lists.ownerReferences, lists.managedFields].every(
-      (list) => list === undefined || (Array.isArray(list) && !list.includes(null)),
-    );
-    return value && isObject && hasLists ? new StoredObject(value, decoded) : undefined;
+    if (value === undefined || scopeOf(name) === undefined) return undefined;
+    const plain = uncompressed(value);
+    const decoded = decodeKubernetes(plain);
+    return hasIdentity(decoded) && isWellFormed(decoded)
+      ? new StoredObject(plain, decoded)
+      : undefined;
   }
 
   get status(): Status {
@@ -154,7 +162,38 @@ export class StoredObject {
   }
 }
 
-/** Whether kube-apiserver has stored a value that cannot be decoded, such as an encrypted one. */
+type Decoded = Readonly<Record<string, unknown>>;
+
+function hasIdentity(decoded: Decoded | undefined): decoded is Decoded {
+  const { uid } = (decoded?.["metadata"] ?? {}) as Metadata;
+  return typeof uid === "string" && typeof decoded?.["kind"] === "string";
+}
+
+function isWellFormed(decoded: Decoded): boolean {
+  const { finalizers, ownerReferences, managedFields } = decoded["metadata"] as Metadata;
+  const hasLists = [finalizers, ownerReferences, managedFields].every(
+    (list) => list === undefined || (Array.isArray(list) && !list.includes(null)),
+  );
+  const isEntry = ({ manager = "", time }: Manager): boolean =>
+    typeof manager === "string" && typeof (time ?? "") === "string";
+  return hasLists && (managedFields ?? []).every(isEntry) && !isDeeper(decoded, DEPTH_MAX);
+}
+
+function isDeeper(part: unknown, depth: number): boolean {
+  if (typeof part !== "object" || part === null) return false;
+  return depth === 0 || Object.values(part).some((each) => isDeeper(each, depth - 1));
+}
+
+/** Whether a value that `StoredObject.of` rejects is an object nevertheless, such as an encrypted one. */
 export function isOpaqueObject(name: string, value: Uint8Array): boolean {
-  return scopeOf(name) !== undefined && isStoredByKubernetes(value);
+  if (scopeOf(name) === undefined) return false;
+  if (isStoredByKubernetes(value)) return true;
+  const decoded = decodeKubernetes(value);
+  return hasIdentity(decoded) && !isWellFormed(decoded);
+}
+
+/** The object of a value as `now`, and whether it has one that cannot be decoded. */
+export function presentObject(name: string, value: Uint8Array | undefined) {
+  const now = StoredObject.of(name, value);
+  return { now, isOpaque: now === undefined && value !== undefined && isOpaqueObject(name, value) };
 }
