@@ -5,6 +5,7 @@
 
 import { BlockList, isIP } from "node:net";
 import { binaryString, bytesOf } from "../base/binary-string.ts";
+import { uncompressed } from "./compression.ts";
 import { decodeKubernetes, objectRows } from "./decode.ts";
 import { withValue } from "./part.ts";
 import { envelopeOf, messagePart } from "./protobuf-parts.ts";
@@ -23,15 +24,25 @@ export function nodePortsOf({ ports = [], healthCheckNodePort }: Spec): number[]
   );
 }
 
-/** The bitmap with the ports and addresses of these Services; undefined if it has them, or is no bitmap. */
-export function withAllocated(value: Uint8Array, specs: readonly Spec[]): Uint8Array | undefined {
+/**
+ * The bitmap with the ports and addresses of the `used` Services, and without the other ones of the `released`.
+ * Undefined if it is already so, or is no bitmap.
+ */
+export function withAllocations(
+  stored: Uint8Array,
+  used: readonly Spec[],
+  released: readonly Spec[],
+): Uint8Array | undefined {
+  const value = uncompressed(stored);
   const { kind, range, data = "" } = decodeKubernetes(value) ?? {};
   const isProtobuf = value[0] === PROTOBUF.charCodeAt(0);
   if (!isProtobuf || kind !== "RangeAllocation" || typeof range !== "string") return undefined;
   const bits = BigInt(`0x0${Buffer.from(String(data), "base64").toString("hex")}`);
-  const wanted = specs
-    .flatMap((spec) => offsetsOf(spec, range))
-    .reduce((sum, offset) => sum | (1n << BigInt(offset)), bits);
+  const maskOf = (specs: readonly Spec[]): bigint =>
+    specs
+      .flatMap((spec) => offsetsOf(spec, range))
+      .reduce((sum, offset) => sum | (1n << BigInt(offset)), 0n);
+  const wanted = (bits & ~maskOf(released)) | maskOf(used);
   if (wanted === bits) return undefined;
   const hex = wanted.toString(16);
   const bytes = Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, "hex");

@@ -15,7 +15,7 @@ export function irreversibility(next: StoredObject, now: StoredObject): string |
     );
     return (
       lost &&
-      `resources may be stored in its version ${printable(lost)}, and could not be read without it; correct it with kubectl edit`
+      `resources may be stored in its version ${printable(lost)}, and could not be read without it`
     );
   }
   if (now.metadata.uid !== next.metadata.uid) return undefined;

@@ -66,6 +66,15 @@ export function definitionKey(key: string): string | undefined {
   return `${root}apiextensions.k8s.io/customresourcedefinitions/${plural}.${group}`;
 }
 
+/** The key of the volume of a bound claim; undefined for another object. */
+export function volumeKey(
+  key: string,
+  object: { is(kind: string): boolean; readonly spec: { readonly volumeName?: string } },
+): string | undefined {
+  const name = object.is("PersistentVolumeClaim") ? object.spec.volumeName : undefined;
+  return name ? `${locate(key)?.root}persistentvolumes/${name}` : undefined;
+}
+
 /** Whether the control plane creates this key in each namespace, without a record of its author. */
 export function isAutomatic(key: string): boolean {
   return /^\/[^/]+\/(serviceaccounts\/[^/]+\/default|configmaps\/[^/]+\/kube-root-ca\.crt)$/.test(

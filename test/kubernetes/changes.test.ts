@@ -45,8 +45,9 @@ test.runIf(orLeftOut(isOnNode, NO_NODE))(
       const running = "kubectl get pods --field-selector status.phase=Running -o name";
       await expect.poll(() => node.run(running), { message: mistake }).toBe("");
       const list = await etcdx("changes --context node --namespace undone --limit 1 -w json");
+      // The commands follow each other closely, so the undo may be uncertain of the listed change.
       await etcdx(
-        `undo --context node --change ${JSON.parse(list.split("\n")[0] ?? "").change} --yes`,
+        `undo --context node --change ${JSON.parse(list.split("\n")[0] ?? "").change} --yes --force`,
       );
       await expect.poll(starts, { message: mistake }).toBe("x".repeat(at + 2));
       await expect.poll(() => node.run(claim), { message: mistake }).toBe(bound);

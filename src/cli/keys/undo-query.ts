@@ -4,6 +4,7 @@ import { withoutCredentials } from "../../base/bucket-url.ts";
 import { variableOf } from "../../base/flag-input.ts";
 import { prefixRange } from "../../base/key-range.ts";
 import { shellWord } from "../../base/shell-word.ts";
+import { patternOf } from "../../recovery/undo/key-pattern.ts";
 import type { UndoRequest } from "../../recovery/undo/undo-request.ts";
 import type { Call } from "../command.ts";
 import type { Session } from "../connect.ts";
@@ -47,21 +48,32 @@ export function wantedUndo({ values }: Call, prefix: string): WantedUndo {
   };
 }
 
-export interface OtherUndo {
-  /** What it does, ready for a shell. */
-  readonly words: string;
-  readonly prefix?: string;
-  /** Instead of this command's selection. */
-  readonly selection?: readonly string[];
+/**
+ * Another undo with the cluster, the archive and the selection of this one, ready to run.
+ * @param words what it does, ready for a shell
+ */
+export function undoCommand(query: UndoQuery, words: string): string {
+  const flags = [...query.selection.flags, ...leaseSwitches(query.call)];
+  return relatedCommand(query, `undo ${words}`, flags);
 }
 
-/** Another undo with the cluster and the archive of this one, ready to run. */
-export function undoCommand(query: UndoQuery, other: OtherUndo): string {
-  const { words, prefix = query.prefix, selection = query.selection.flags } = other;
-  const switches = ["drop-expired-leases", "include-locks"].flatMap((name) =>
-    query.call.values.bool(name) ? `--${name}` : [],
+/** The undo of all writes of one key in a period. The key is a binary string. */
+export function revertKeyCommand(
+  query: Pick<UndoQuery, "call" | "session" | "prefix">,
+  name: string,
+  after: number,
+  until: number | "latest",
+): string {
+  const pattern = patternOf(name);
+  const flags = [`--match=${pattern}`, ...leaseSwitches(query.call)];
+  const words = `ctl undo --prefix --to ${after} --until ${until}`;
+  return commandFor(query, words, flags, pattern === name ? name : query.prefix);
+}
+
+export function leaseSwitches({ values }: Call): string[] {
+  return ["drop-expired-leases", "include-locks"].flatMap((name) =>
+    values.bool(name) ? `--${name}` : [],
   );
-  return relatedCommand({ ...query, prefix }, `undo ${words}`, [...selection, ...switches]);
 }
 
 /** A command of `etcdx ctl` with the cluster, the archive and the prefix of this undo. `words` is ready for a shell. */

@@ -7,21 +7,21 @@ export interface StopSignals {
   release(): void;
 }
 
-export function catchStopSignals(): StopSignals {
+/** @param others further signals that it catches */
+export function catchStopSignals(...others: readonly NodeJS.Signals[]): StopSignals {
+  const names = ["SIGINT", "SIGTERM", ...others];
   const controller = new AbortController();
   const { promise, resolve } = Promise.withResolvers<void>();
   const stop = (): void => {
     controller.abort();
     resolve();
   };
-  process.once("SIGINT", stop);
-  process.once("SIGTERM", stop);
+  for (const name of names) process.once(name, stop);
   return {
     signal: controller.signal,
     received: promise,
     release: () => {
-      process.removeListener("SIGINT", stop);
-      process.removeListener("SIGTERM", stop);
+      for (const name of names) process.removeListener(name, stop);
     },
   };
 }

@@ -6,10 +6,10 @@ import { encodeText } from "../../base/byte-text.ts";
 import { leaseHex } from "../../base/lease-hex.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
+import { commandDeadline, durationMs, openSession, withClient } from "../../cli/connect.ts";
 import { forceFlag } from "../../cli/failures/command-reporter.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
-import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
+import { boolFlag, int64Flag, listFlag, textFlag } from "../../cli/flags/flag.ts";
 import { restoreFlags, selectionFlags } from "../../cli/flags/key-flags.ts";
 import { savedArchiveFlags, savedArchiveOf } from "../../cli/flags/recovery-flags.ts";
 import { viewFlags } from "../../cli/flags/view-flags.ts";
@@ -17,7 +17,7 @@ import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { historyOf } from "../../cli/keys/open-history.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { differenceText, showsDifferences } from "../../cli/values/difference-text.ts";
-import { isRpcError } from "../../client/index.ts";
+import { type Client, isRpcError } from "../../client/index.ts";
 import {
   hasExpired,
   isLockKey,
@@ -25,6 +25,7 @@ import {
   NotInHistory,
   restoreKey,
 } from "../../recovery/undo/restore-key.ts";
+import type { WantedVersion } from "./undo/archived-version.ts";
 
 /** The flags that only some forms take. */
 const FORM_FLAGS = {
@@ -39,10 +40,13 @@ export const undo = command({
   isTopic: true,
   summary: "Reverts a change, the last write of a key, or a mistake under a prefix",
   description:
-    "With --change, it reverts one change that `etcdx changes` lists. It shows its plan, asks, writes, and\n" +
+    "With --change, it reverts changes that `etcdx changes` lists. It shows its plan, asks, writes, and\n" +
     "reads the result back. Kubernetes' controllers can keep running. Later edits stay: of an object that\n" +
     "was written again, only the fields of the change are reverted. A conflict leaves that object alone,\n" +
     "and gives exit code 7.\n\n" +
+    "etcd does not record which command made a write. If a change has several parts, or another one close\n" +
+    "in time may belong to it, the question lets you add and drop parts. With --yes, or without a terminal,\n" +
+    "the undo then changes nothing, and prints an `undo --revisions` command for each choice.\n\n" +
     "With a key, it reverts its last change: restores its previous value and lease, also after a deletion,\n" +
     "or deletes the key if the change created it. The revert is an ordinary write, so a second undo\n" +
     "reverts it. After a compaction, it needs --from, or a context with backups.\n\n" +
@@ -56,6 +60,8 @@ export const undo = command({
   examples: [
     "undo --change 5120-5127",
     "undo --change 5120-5127 --namespace shop --dry-run",
+    "undo --change 5120-5127,5131",
+    "undo --revisions 5120-5125,5127 --yes",
     "undo /app/config",
     "undo /app/config --rev 4711 --dry-run",
     "undo --prefix /app/ --to 4711 --from /backups",
@@ -67,8 +73,8 @@ export const undo = command({
   synopsis: "undo [options] [key]",
   args: { key: { name: "key", description: "key, or prefix with --prefix" } },
   flags: {
-    change: textFlag("revert the change with this ID, which `etcdx changes` lists"),
-    revisions: textFlag("revert exactly the writes of these revisions, such as 5120-5125,5127"),
+    change: listFlag("revert the changes with these IDs, which `etcdx changes` lists", []),
+    revisions: listFlag("revert exactly the writes of these revisions, such as 5120-5125,5127", []),
     rev: int64Flag("restore the value of this revision instead of the previous one"),
     ...restoreFlags,
     ...viewFlags,
@@ -131,33 +137,17 @@ async function undoKey(call: Call, word: string): Promise<number> {
   const restored = await withClient(session.options, async (client) => {
     const history = historyOf(call, session, client);
     const now = await history.read(key);
-    let before = await lastVersionBefore(history, now, key, revision).catch(
-      async (error: unknown) => {
-        if (!(error instanceof NotInHistory || isRpcError(error, rpcErrors.compacted))) throw error;
-        const text = error instanceof NotInHistory ? error.message : rpcErrors.compacted.message;
-        if (archive === undefined)
-          throw new CommandFailure(ExitCode.error, `${text}; --from reads an archive`);
-        const { archivedVersion } = await import("./undo/archived-version.ts");
-        return archivedVersion(call, session, key, now.kv, revision);
-      },
+    const found = await lastVersionBefore(history, now, key, revision).catch((error: unknown) =>
+      fromArchive(error, { call, session, key, now: now.kv, revision }, archive !== undefined),
     );
-    if (before === undefined && revision !== 0) {
+    if (found === undefined && revision !== 0) {
       throw notChanged(
         `the key did not exist at revision ${revision}; \`history\` lists its revisions, and ` +
           "`del` deletes it",
       );
     }
-    const isLock = now.kv === undefined && isLockKey(key, before?.lease ?? 0n);
-    if (isLock && !values.bool("include-locks")) {
-      throw notChanged(
-        "the key ends in its lease's ID, so it is of a lock or an election, which it would block; " +
-          "--include-locks restores it anyway",
-      );
-    }
-    if (before !== undefined && (await hasExpired(client, before.lease, options()))) {
-      if (!values.bool("drop-expired-leases")) throw leaseExpired(before);
-      before = { ...before, lease: 0n };
-    }
+    const before = found && (await withUsableLease(call, client, found, now.kv));
+    if (now.kv !== undefined) await refuseDestruction(call, client, now.kv, before);
     if (isDryRun && showsDifferences(call))
       records.tell([differenceText(call, { key, before: now.kv?.value, after: before?.value })]);
     const outcome = isDryRun ? "done" : await restoreKey(client, key, now.kv, before, options());
@@ -178,6 +168,46 @@ async function undoKey(call: Call, word: string): Promise<number> {
   );
   records.flush();
   return ExitCode.success;
+}
+
+/** @param error why the cluster's history has not given the version */
+async function fromArchive(error: unknown, wanted: WantedVersion, hasArchive: boolean) {
+  if (!(error instanceof NotInHistory || isRpcError(error, rpcErrors.compacted))) throw error;
+  const text = error instanceof NotInHistory ? error.message : rpcErrors.compacted.message;
+  if (!hasArchive) throw new CommandFailure(ExitCode.error, `${text}; --from reads an archive`);
+  return (await import("./undo/archived-version.ts")).archivedVersion(wanted);
+}
+
+/** @throws {CommandFailure} for the key of a lock, or an expired lease, unless a flag allows that */
+async function withUsableLease(
+  { values }: Call,
+  client: Client,
+  earlier: KeyValue,
+  now: KeyValue | undefined,
+): Promise<KeyValue> {
+  if (now === undefined && isLockKey(earlier.key, earlier.lease) && !values.bool("include-locks")) {
+    throw notChanged(
+      "the key ends in its lease's ID, so it is of a lock or an election, which it would block; " +
+        "--include-locks restores it anyway",
+    );
+  }
+  const options = { deadlineMs: commandDeadline(values) };
+  if (!(await hasExpired(client, earlier.lease, options))) return earlier;
+  if (!values.bool("drop-expired-leases")) throw leaseExpired(earlier);
+  return { ...earlier, lease: 0n };
+}
+
+async function refuseDestruction(
+  { values, reporter }: Call,
+  client: Client,
+  now: KeyValue,
+  earlier: KeyValue | undefined,
+): Promise<void> {
+  const { checkKeyUndo } = await import("../../recovery/revert/index.ts");
+  const patienceMs = durationMs(values, "command-timeout");
+  const { conflict, doubts } = await checkKeyUndo({ client, patienceMs }, now, earlier);
+  if (conflict !== undefined) throw notChanged(conflict);
+  reporter.refuseUnlessForced(...doubts);
 }
 
 function sentence(key: string, restored: KeyValue | undefined, isDryRun: boolean): string {

@@ -1,6 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { isGitOps } from "../../kubernetes/gitops.ts";
+import type { Moment } from "./clock.ts";
+import { HELM_RELEASE } from "./object-write.ts";
+
+/** The authors that are tools which people run, or are unknown. They may edit an object that a controller owns. */
+export const TOOLS = /^(kubectl|helm$|oc$|k9s|terraform|Mozilla|\()/i;
+
+/** Whether an author's writes may be a person's commands or commits. */
+export function isOfPerson(author: string): boolean {
+  return TOOLS.test(author) || isGitOps(author);
+}
 
 /** The net effect of a change on one key. A terminating object does not exist. */
 export interface KeyEffect {
@@ -11,10 +22,14 @@ export interface KeyEffect {
   readonly isCascade: boolean;
   /** The key whose delete has begun the cascade, or else its own. */
   readonly cause: string;
-  /** Those of its writes, if the change keeps its values. */
+  /** The revisions of its writes, oldest first. */
   readonly revisions: number[];
-  /** Whether its first write has recorded no author. */
-  readonly isAnonymous: boolean;
+  /** The first field manager that one of its writes has recorded. */
+  manager: string | undefined;
+  /** The Helm release of a record or of a marked object, as NAMESPACE/NAME. */
+  readonly release: string | undefined;
+  readonly isHook: boolean;
+  readonly isEncrypted: boolean;
   readonly existed: boolean;
   exists: boolean;
   /** Whether it was deleted, and then created anew. */
@@ -37,10 +52,16 @@ export class Change {
   readonly first: number;
   last: number;
   author: string;
+  /** The field manager of a run of Helm, once a write has shown it. */
+  program: string | undefined;
   /** 0 if it is not known. */
   readonly unixMs: number;
   /** Of its last write. */
   lastMs: number;
+  /** When its last write has happened at the latest. */
+  end: Pick<Moment, "unixMs"> = { unixMs: undefined };
+  /** What its last write did; equal for the writes of one sweep, and empty for a transaction. */
+  signature = "";
   readonly isTimeExact: boolean;
   readonly isOfKubernetes: boolean;
   /** Whether no person has made it. */
@@ -49,8 +70,6 @@ export class Change {
   readonly places = new Set<string>();
   /** By the key, as a binary string. */
   readonly effects = new Map<string, KeyEffect>();
-  /** The encrypted writes of other changes that this run of Helm may have made, if it keeps its values. */
-  readonly nearby: { readonly name: string; readonly revision: number }[] = [];
   writes = 0;
 
   constructor(
@@ -67,6 +86,18 @@ export class Change {
   get id(): string {
     return changeIdOf(this);
   }
+
+  /** The author that a list shows. */
+  get by(): string {
+    return this.program ?? this.author;
+  }
+}
+
+/** The records of Helm that a change has written itself. */
+export function recordsOf({ effects }: Pick<Change, "effects">): KeyEffect[] {
+  return [
+    ...effects.values().filter(({ label, isCascade }) => !isCascade && HELM_RELEASE.test(label)),
+  ];
 }
 
 export type Verb = "created" | "changed" | "replaced" | "deleted";
@@ -88,4 +119,31 @@ export function changeIdOf({ first, last }: Revisions): string {
 export function parseChangeId(text: string): Revisions | undefined {
   const [, first, last = first] = /^([1-9]\d{0,15})(?:-([1-9]\d{0,15}))?$/.exec(text) ?? [];
   return Number(first) <= Number(last) ? { first: Number(first), last: Number(last) } : undefined;
+}
+
+/** The fewest spans that have exactly these revisions. */
+export function spansOf(revisions: readonly number[]): Revisions[] {
+  const spans: { first: number; last: number }[] = [];
+  for (const revision of revisions.toSorted((a, b) => a - b)) {
+    const span = spans.at(-1);
+    if (span?.last === revision - 1) span.last = revision;
+    else spans.push({ first: revision, last: revision });
+  }
+  return spans;
+}
+
+/** Such as `5120-5125,5127`. */
+export function revisionsText(revisions: readonly number[]): string {
+  return spansOf(revisions).map(changeIdOf).join();
+}
+
+/** The longest prefix of all keys that ends with a slash. */
+export function sharedFolder(names: Iterable<string>): string {
+  let shared: string | undefined;
+  for (const name of names) {
+    shared ??= name.slice(0, name.lastIndexOf("/") + 1);
+    while (!name.startsWith(shared))
+      shared = shared.slice(0, shared.slice(0, -1).lastIndexOf("/") + 1);
+  }
+  return shared ?? "";
 }

@@ -1,49 +1,92 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { KeyRange } from "../../base/key-range.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { Change, changeIdOf, type Revisions } from "./change.ts";
 import { Grouper } from "./grouper.ts";
-import { readWrites, type WriteSources } from "./read-writes.ts";
+import { programsAmong } from "./list-changes.ts";
+import { WINDOW_MS } from "./neighbours.ts";
+import { MARGIN, type WriteStream } from "./read-writes.ts";
 
 /** The changes that an error names instead of an unknown one. */
 const SUGGESTED_MAX = 5;
+/** Later changes than these are not remembered as possible neighbours. */
+const LATER_CHANGES_MAX = 20_000;
+/** At a higher rate of writes than this allows, the reading does not cover the window before a change. */
+const LEAD_REVISIONS_MAX = 200_000;
+
+export interface FoundChanges {
+  /** With the values of their keys. */
+  readonly named: readonly [Change, ...Change[]];
+  /** The changes of people before and after them, oldest first. */
+  readonly listed: readonly Change[];
+}
 
 /**
- * The change with this ID, with the values of its keys.
- * @throws {OperatingError} unless the history has exactly that change
+ * The changes with these IDs.
+ * @throws {OperatingError} unless the history has exactly those changes
  */
-export async function findChange(
-  sources: WriteSources,
-  range: KeyRange,
-  id: Revisions,
-): Promise<Change> {
-  let near: Change[] = [];
+export async function findChanges(
+  stream: WriteStream,
+  ids: readonly [Revisions, ...Revisions[]],
+): Promise<FoundChanges> {
+  const start = Math.min(...ids.map(({ first }) => first));
+  let reading = await readAround(stream, ids, start);
+  const lead = missingLead(reading, start);
+  if (lead > 0) reading = await readAround(stream, ids, Math.max(start - lead, 1));
+  const people = reading.changes.filter(({ isRoutine }) => !isRoutine);
+  const programs = new Set(programsAmong(people).flat());
+  const [first, ...others] = ids;
+  return {
+    named: [changeWith(first, reading), ...others.map((id) => changeWith(id, reading))],
+    listed: people.filter((change) => !programs.has(change)),
+  };
+}
+
+type Reading = Awaited<ReturnType<typeof readAround>>;
+
+async function readAround(stream: WriteStream, ids: readonly Revisions[], revision: number) {
+  const end = Math.max(...ids.map(({ last }) => last));
+  const changes: Change[] = [];
+  let [firstMs, later] = [0, 0];
   const grouper = new Grouper({
-    keepsValues: (first) => first === id.first,
+    keepsValues: (first) => ids.some((id) => id.first === first),
     onChange: (change) => {
-      if (change.first <= id.last) near.push(change);
+      firstMs ||= change.unixMs;
+      if (change.first <= end || later++ < LATER_CHANGES_MAX) changes.push(change);
+    },
+    onRoutine: (_, unixMs) => {
+      firstMs ||= unixMs;
     },
   });
-  const { firstRevision } = await readWrites(
-    sources,
-    range,
-    { kind: "revision", revision: id.first },
-    grouper,
-  );
-  const found = near.filter(({ first, last }) => first === id.first && last === id.last);
+  const { firstRevision } = await stream({ kind: "revision", revision }, grouper);
+  return { changes, firstRevision, firstMs };
+}
+
+/** In a busy cluster, the margin of a reading is shorter than the window. Returns the revisions that cover it, or 0. */
+function missingLead({ changes, firstMs, firstRevision }: Reading, start: number): number {
+  const { unixMs = 0 } = changes.find(({ first }) => first === start) ?? {};
+  const hasMore = firstRevision > 1 && firstRevision <= start - MARGIN.revisions;
+  if (!hasMore || unixMs === 0 || unixMs - firstMs >= WINDOW_MS) return 0;
+  const perWindow = (MARGIN.revisions * WINDOW_MS) / (unixMs - firstMs + 1);
+  return Math.min(Math.ceil(2 * perWindow), LEAD_REVISIONS_MAX);
+}
+
+function changeWith(id: Revisions, { changes, firstRevision }: Reading): Change {
   const name = changeIdOf(id);
-  if (found.length > 1)
+  const [found, twin] = changes.filter(({ first, last }) => first === id.first && last === id.last);
+  if (twin !== undefined)
     throw new OperatingError(
       `a restore has used the revisions of ${name} twice; select one with --timeline`,
     );
-  if (found[0] !== undefined) return found[0];
+  if (found !== undefined) return found;
   if (id.first <= firstRevision)
     throw new OperatingError(
-      `change ${name} is before revision ${firstRevision}, where the history begins; --from reads an archive`,
+      `change ${name} is before revision ${firstRevision}, where the history begins; --from reads an archive, and --no-backups only the cluster`,
     );
-  near = near.filter(({ last, isRoutine }) => last >= id.first && !isRoutine);
-  const others = near.slice(0, SUGGESTED_MAX).map((change) => change.id);
+  const others = changes
+    .filter(({ first, last, isRoutine }) => first <= id.last && last >= id.first && !isRoutine)
+    .slice(0, SUGGESTED_MAX)
+    .map((change) => change.id);
   const hint =
     others.length > 0
       ? `those revisions belong to ${others.join(", ")}`
@@ -56,10 +99,9 @@ export async function findChange(
  * @throws {OperatingError} if the history lacks one of them
  */
 export async function changeOfRevisions(
-  sources: WriteSources,
-  range: KeyRange,
+  stream: WriteStream,
   spans: readonly Revisions[],
-) {
+): Promise<Change> {
   const start = spans.reduce((lowest, { first }) => Math.min(lowest, first), Infinity);
   const change = new Change({
     first: start,
@@ -71,9 +113,7 @@ export async function changeOfRevisions(
   const seen = new Set<number>();
   const grouper = new Grouper({ onChange: () => {} });
   grouper.keep(change);
-  await readWrites(
-    sources,
-    range,
+  await stream(
     { kind: "revision", revision: start },
     {
       interrupt: () => grouper.interrupt(),
@@ -96,15 +136,4 @@ export async function changeOfRevisions(
       `the history has only ${seen.size} of those ${count} revisions; --from reads an archive`,
     );
   return change;
-}
-
-/** Such as `5120-5125,5127`. */
-export function revisionsText(revisions: readonly number[]): string {
-  const spans: { first: number; last: number }[] = [];
-  for (const revision of revisions.toSorted((a, b) => a - b)) {
-    const span = spans.at(-1);
-    if (span?.last === revision - 1) span.last = revision;
-    else spans.push({ first: revision, last: revision });
-  }
-  return spans.map(changeIdOf).join();
 }

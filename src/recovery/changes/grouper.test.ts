@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { Store } from "./testing/sample-store.ts";
+import { Store, without } from "./testing/sample-store.ts";
 
 const secret = (name: string, version: number) => ({
   [`/registry/secrets/shop/${name}`]: Buffer.from(`k8s:enc:aescbc:v1:k:${version}`),
@@ -9,8 +9,6 @@ const secret = (name: string, version: number) => ({
 
 const idsOf = ({ changes }: Store) =>
   changes.filter(({ isRoutine }) => !isRoutine).map(({ id }) => id);
-const without = (pairs: object) =>
-  Object.fromEntries(Object.keys(pairs).map((key) => [key, undefined]));
 
 function ofHelm(kind: string, annotations: object, more: object = {}) {
   const metadata = { uid: kind, annotations, managedFields: [{ manager: "helm" }] };
@@ -114,10 +112,11 @@ test("an uninstall does not continue the undo of an upgrade", () => {
   store.write(secret(`${RECORD}2`, 1));
   for (const pairs of [service, secret(`${RECORD}1`, 2), secret(`${RECORD}2`, 2)])
     store.write(pairs, 10);
-  store.write(without(secret(`${RECORD}2`, 0)));
-  for (const pairs of [secret(`${RECORD}1`, 1), without(service)]) store.write(pairs, 10);
+  store.write(secret(`${RECORD}1`, 1));
+  for (const pairs of [secret(`${RECORD}2`, 0), service]) store.write(without(pairs), 10);
   store.write(secret(`${RECORD}1`, 3));
   expect(idsOf(store).slice(-2)).toEqual(["8-10", "11"]);
+  expect(store.changes.at(-2)?.by).toBe("(direct)");
 });
 
 test.each([
@@ -161,7 +160,7 @@ test("a delete does not belong to a run of its release that has ended", () => {
   expect(idsOf(store)).toEqual(["2-4", "5-6"]);
 });
 
-test("encrypted writes in another namespace join no run of Helm, but are noted there", () => {
+test("encrypted writes in another namespace join no run of Helm, but are offered with it", () => {
   const store = new Store();
   const elsewhere = (name: string) => ({
     [`/registry/secrets/other/${name}`]: Buffer.from("k8s:enc:aescbc:v1:k:1"),
@@ -172,8 +171,13 @@ test("encrypted writes in another namespace join no run of Helm, but are noted t
   store.write(secret(`${RECORD}1`, 2));
   store.write(elsewhere("hook"), 10);
   store.write(secret(`${RECORD}1`, 3), 10);
-  const [run] = store.changes;
-  expect([run?.effects.size, run?.nearby.map(({ revision }) => revision)]).toEqual([1, [3, 4, 7]]);
+  expect(store.offer(store.changes[0]).parts).toEqual([
+    `${RECORD}1`,
+    "+a",
+    "+b",
+    "+while-it-waits",
+    "+hook",
+  ]);
 });
 
 test("a delete in another namespace does not make the edits there a part of the run", () => {
@@ -195,7 +199,7 @@ test("an uninstall that waits for a hook stays whole after another release has p
   store.write(without(secret(pruned, 0)));
   for (const pairs of [secret(`${RECORD}1`, 3), ofHelm("Job", hook)]) store.write(pairs, 10);
   store.write(without(secret(`${RECORD}1`, 0)), 5000);
-  expect(idsOf(store).at(-1)).toBe("6-9");
+  expect(idsOf(store).at(-1)).toBe("7-9");
 });
 
 test("with a member's times, an action goes on in another namespace in the next second", () => {
@@ -229,7 +233,7 @@ test("an uninstall that waits for a hook stays whole after the delete of one of 
   for (const pairs of [secret(`${RECORD}1`, 3), ofHelm("Job", { "helm.sh/hook": "pre-delete" })])
     store.write(pairs, 10);
   store.write(without(secret(`${RECORD}1`, 0)), 5000);
-  expect(idsOf(store).at(-1)).toBe("6-9");
+  expect(idsOf(store).at(-1)).toBe("7-9");
 });
 
 test.each(["shop", "other"])("an upgrade goes on in %s after an encrypted hook", (namespace) => {

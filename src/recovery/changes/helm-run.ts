@@ -1,135 +1,153 @@
 // SPDX-License-Identifier: Apache-2.0
+//
+// A run of Helm can pause for minutes, while it waits for a hook or for its objects. The writes of its
+// release's records show whether it will go on, also if those are encrypted.
+//
+//   write                        state afterwards
+//   create record v2             waiting       any pause may follow
+//   change record v2             recorded      this may be the last write
+//   create Job, a hook           waiting       it was not
+//   change Deployment            waiting
+//   change record v1             waiting       v1 is now superseded
+//   change record v2             recorded      or `deployed`, if the record can be read
 
-import type { Change } from "./change.ts";
-import { HELM, HELM_RELEASE, type ObjectWrite, UNKNOWN } from "./object-write.ts";
+import { type Change, TOOLS } from "./change.ts";
+import { HELM, type ObjectWrite, UNKNOWN } from "./object-write.ts";
 
 /** Helm can wait this long for its objects, before it completes its record of the release. */
 const WAIT_MS_MAX = 30 * 60_000;
+/** The values of a record's label `status` while Helm runs. */
+const UNFINISHED = /^(pending-|uninstalling$)/;
 
-/** What the writes of an action show about a run of Helm, which can pause for minutes. */
+/** Records and hooks are named by their keys. */
+type State =
+  /** The action has written no record, or has deleted it. */
+  | { readonly kind: "none" }
+  /** Helm has yet to complete the record. */
+  | { readonly kind: "waiting"; readonly record: string; readonly hook?: string }
+  /** Helm has written its new record again, which it does at its end, but also before each hook. */
+  | { readonly kind: "recorded"; readonly record: string }
+  /** The record says that the run has ended. */
+  | { readonly kind: "deployed"; readonly record: string }
+  /** An encrypted object has followed a write of the new record, and may be a hook. */
+  | { readonly kind: "mayBeInHook"; readonly record: string }
+  /** Helm has changed an older record, which is how an uninstall begins. */
+  | { readonly kind: "mayUninstall"; readonly record: string };
+
 export class HelmRun {
+  #state: State = { kind: "none" };
   /** The name of its release, with the namespace. */
   #release: string | undefined;
-  /** The key of the record that Helm has yet to complete. */
-  #pending: string | undefined;
-  /** The key of the record that Helm has written last, unless it has deleted that. */
-  #record: string | undefined;
-  /** The key of the hook that Helm has created last. */
-  #hook: string | undefined;
-  /** Whether an encrypted object, which may be a hook, has been written since the record. */
-  #mayHaveHiddenHook = false;
-  /** Whose record it has deleted. An uninstall does that last; an undo first, and waits for nothing. */
-  #deletedRelease: string | undefined;
+  /** Its field manager. A program that embeds Helm, such as Flux, writes under its own name. */
+  #manager: string | undefined;
   /** The namespaces in which only the mark of an object has shown a write to be its own. */
   readonly #visited = new Set<string>();
 
-  get isPending(): boolean {
-    return this.#pending !== undefined;
+  get isWaiting(): boolean {
+    return this.#state.kind === "waiting";
+  }
+
+  get isUnfinished(): boolean {
+    return ["waiting", "mayBeInHook", "mayUninstall"].includes(this.#state.kind);
   }
 
   awaitsHook(key: string): boolean {
-    return this.isPending && this.#hook === key;
+    return this.#state.kind === "waiting" && this.#state.hook === key;
   }
 
-  /** Whether it has yet to complete its record. An uninstall begins with a write of an older one. */
-  isUnfinished(change: Change): boolean {
-    return this.isPending || this.#hasOlderRecord(change) || this.#mayBeInHiddenHook(change);
+  mayResumeAfter(pauseMs: number): boolean {
+    return this.isWaiting && pauseMs <= WAIT_MS_MAX;
+  }
+
+  /** Whether a write that does not name Helm as its author is this run's nevertheless. */
+  adopts(write: ObjectWrite): boolean {
+    const { author, action, isHelmRecord, isHook } = write;
+    if (this.#state.kind === "none" || this.#state.kind === "deployed") return false;
+    if (isHelmRecord) return action === "deleted" && this.isUnfinished && this.#isOwn(write);
+    if (this.#manager !== undefined) return author === this.#manager;
+    // An encrypted record hides the manager, so the first program that writes the release's objects is taken.
+    return (!TOOLS.test(author) || /helm/i.test(author)) && (isHook || this.#isOwn(write));
   }
 
   /** A delete may have the mark of another release: an upgrade also deletes an object that has moved there. */
   excludes(write: ObjectWrite): boolean {
-    const own = this.#release;
+    const { author, action, object, namespace, release = this.#release } = write;
+    if (this.#state.kind === "deployed") return true;
+    if (this.#release === undefined) return false;
     // Helm marks each object that it edits.
-    const isPlainEdit = write.author === UNKNOWN && write.action === "changed" && write.object;
-    if (own !== undefined && isPlainEdit && releaseOf(write) !== own) return true;
-    if (write.author !== HELM) return this.#visited.has(write.namespace) && !isHook(write);
-    return own !== undefined && ((releaseOf(write) ?? own) !== own || preparesInstall(write));
+    if (author === UNKNOWN && action === "changed" && object && !this.#isOwn(write)) return true;
+    if (author !== HELM) return this.#visited.has(namespace) && !write.isHook;
+    return release !== this.#release || preparesInstall(write);
   }
 
   /** Whether a write without an author, such as a delete, is of an object of its release. */
   claims(write: ObjectWrite): boolean {
-    const own = this.#release;
-    const isAnonymous = write.action === "deleted" || write.author === UNKNOWN;
-    return isAnonymous && own !== undefined && releaseOf(write) === own;
+    return (write.action === "deleted" || write.author === UNKNOWN) && this.#isOwn(write);
   }
 
   /** Whether Helm has written an object of its release, which shows that the run has not ended. */
   hasMarked(write: ObjectWrite): boolean {
-    const own = this.#release;
-    const isObject = write.author === HELM && !write.isHelmRelease;
-    return isObject && own !== undefined && releaseOf(write) === own;
+    return write.author === HELM && !write.isHelmRecord && this.#isOwn(write);
   }
 
   /** Each run begins with a new record, and a release has one run at a time. */
   isSupersededBy(write: ObjectWrite): boolean {
-    const isStart = write.isHelmRelease && write.action === "created" && write.author === HELM;
-    return isStart && releaseOf(write) === this.#release;
+    const isStart = write.isHelmRecord && write.action === "created" && write.author === HELM;
+    return isStart && this.#isOwn(write);
   }
 
-  mayResumeAfter(pauseMs: number): boolean {
-    return this.isPending && pauseMs <= WAIT_MS_MAX;
-  }
-
-  /** A write of its record may have completed the run. What follows shows whether it goes on. */
+  /** Notes a write that joins the run's change. */
   follow(change: Change, write: ObjectWrite): void {
-    const { name, action, namespace } = write;
     if (change.author !== HELM) return;
-    if (this.claims(write) && namespace !== "" && !change.places.has(namespace))
-      this.#visited.add(namespace);
-    this.#mayHaveHiddenHook = !write.isHelmRelease && (this.#mayHaveHiddenHook || !write.object);
-    if (write.isHelmRelease) {
-      if (action === "deleted") this.#deletedRelease = releaseOf(write);
-      else this.#release ??= releaseOf(write);
-      this.#record = action === "deleted" ? undefined : name;
-      if (action === "created") this.#pending = name;
-      else if (name === this.#pending) this.#pending = undefined;
-    } else if (isHookStart(write)) {
-      this.#pending ??= this.#record;
-      this.#hook = name;
-    } else if (this.#followsHiddenHook(change, write)) {
-      // So its last write of the new record was for an encrypted hook.
-      this.#pending ??= this.#record;
-    } else if (action === "deleted" && this.#hasOlderRecord(change)) {
-      // An uninstall creates no record, and can wait until its objects are gone.
-      this.#pending ??= this.#record;
+    if (this.claims(write) && write.namespace !== "" && !change.places.has(write.namespace))
+      this.#visited.add(write.namespace);
+    if (write.author === HELM) this.#manager ??= write.manager;
+    change.program = this.#manager;
+    if (write.isHelmRecord) this.#release ??= write.release;
+    this.#state = write.isHelmRecord ? this.#afterRecord(change, write) : this.#afterObject(write);
+  }
+
+  #afterRecord({ effects }: Change, { name, action, object }: ObjectWrite): State {
+    const state = this.#state;
+    const isOther = state.kind !== "none" && state.record !== name;
+    if (action === "deleted") return isOther ? state : { kind: "none" };
+    const status = object?.metadata.labels?.["status"] ?? "";
+    if (action === "created" || UNFINISHED.test(status)) return { kind: "waiting", record: name };
+    if (state.kind === "waiting" && isOther) return state;
+    if (effects.get(name)?.existed !== false) return { kind: "mayUninstall", record: name };
+    return { kind: status === "deployed" ? "deployed" : "recorded", record: name };
+  }
+
+  #afterObject(write: ObjectWrite): State {
+    const state = this.#state;
+    if (state.kind === "none") return state;
+    const { record } = state;
+    if (isHookStart(write)) return { kind: "waiting", record, hook: write.name };
+    switch (state.kind) {
+      case "recorded":
+        return write.object === undefined ? { kind: "mayBeInHook", record } : state;
+      case "mayBeInHook":
+        return this.hasMarked(write) ? { kind: "waiting", record } : state;
+      case "mayUninstall":
+        return write.action === "deleted" ? { kind: "waiting", record } : state;
+      case "waiting":
+      case "deployed":
+        return state;
     }
   }
 
-  /** A run that has ended can be followed by the first write of the next, or after Ctrl-C by its own last. */
-  #followsHiddenHook(change: Change, write: ObjectWrite): boolean {
-    return this.#mayBeInHiddenHook(change) && this.hasMarked(write);
+  #isOwn({ release }: ObjectWrite): boolean {
+    return release !== undefined && release === this.#release;
   }
-
-  #mayBeInHiddenHook({ effects }: Change): boolean {
-    return this.#mayHaveHiddenHook && effects.get(this.#record ?? "")?.existed === false;
-  }
-
-  #hasOlderRecord({ effects }: Change): boolean {
-    const mayBeUndo = this.#deletedRelease === this.#release;
-    return !mayBeUndo && effects.get(this.#record ?? "")?.existed === true;
-  }
-}
-
-/** Undefined for an object without Helm's mark, such as a hook or an encrypted one. */
-function releaseOf({ label, namespace, object }: ObjectWrite): string | undefined {
-  const recorded = HELM_RELEASE.exec(label)?.[1];
-  if (recorded !== undefined) return `${namespace}/${recorded}`;
-  const { annotations = {} } = object?.metadata ?? {};
-  const name = annotations["meta.helm.sh/release-name"];
-  return name && `${annotations["meta.helm.sh/release-namespace"]}/${name}`;
 }
 
 /** Helm creates the namespace and the definitions of a release before its record, and without its mark. */
 function preparesInstall(write: ObjectWrite): boolean {
-  const isUnmarked = releaseOf(write) === undefined && !isHookStart(write);
+  const isUnmarked = write.release === undefined && !write.isHook;
   const isClusterWide = write.namespace === "" || write.kind === "Namespace";
   return write.action === "created" && isClusterWide && isUnmarked;
 }
 
-function isHook({ object }: ObjectWrite): boolean {
-  return "helm.sh/hook" in (object?.metadata.annotations ?? {});
-}
-
-function isHookStart(write: ObjectWrite): boolean {
-  return write.author === HELM && write.action === "created" && isHook(write);
+function isHookStart({ author, action, isHook }: ObjectWrite): boolean {
+  return author === HELM && action === "created" && isHook;
 }

@@ -1,29 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type KeyRange, prefixRange } from "../../base/key-range.ts";
+import { prefixRange } from "../../base/key-range.ts";
 import type { Break } from "../history/ancestry.ts";
 import { watchLimitOf } from "../history/watch-limit.ts";
 import type { Target } from "../read/target.ts";
-import { TOOLS } from "./causes.ts";
-import { type Change, verbOf } from "./change.ts";
+import { type Change, isOfPerson, verbOf } from "./change.ts";
 import { Grouper } from "./grouper.ts";
 import { UNKNOWN } from "./object-write.ts";
 import {
   type LiveCluster,
   MARGIN,
-  readWrites,
   type Start,
   type WriteSources,
+  type WriteStream,
+  writesIn,
 } from "./read-writes.ts";
 
-/** An author other than a person's tool is a program once it has made more changes than this in the period. */
+/** An author other than a person's tool is a program once it has changed the same keys more often than this. */
 const PROGRAM_CHANGES = 15;
 /** Older changes are dropped, and counted. */
 const CHANGES_MAX = 200_000;
 const LATEST_REVISIONS = 2000;
 
 export interface ChangesQuery {
-  readonly range: KeyRange;
   readonly since: Start;
   readonly until: Target;
   /** Whether routine writes and the changes of programs are listed too. */
@@ -38,87 +37,103 @@ export interface ChangeList {
   readonly routine: number;
   /** The number of changes of each program that are not listed. */
   readonly programs: ReadonlyMap<string, number>;
+  /** All changes of those programs, of which `lines` has the newest. */
+  readonly frequent: ReadonlySet<Change>;
   readonly dropped: number;
   /** The revision after which the history begins, if that may be after `since`. */
   readonly beginsAfter: number | undefined;
 }
 
-export async function listChanges(sources: WriteSources, query: ChangesQuery): Promise<ChangeList> {
-  const { range, since, until, listsAll, isWanted } = query;
-  // A write without a time may be in any period.
-  const isInPeriod = (first: number, last: number, unixMs: number): boolean =>
-    (since.kind === "time" ? unixMs === 0 || unixMs >= since.unixMs : last > since.revision) &&
-    (until.kind === "time"
-      ? unixMs <= until.unixMs
-      : until.kind === "latest" || first <= until.revision);
-  const all: (Change | Break)[] = [];
+export async function listChanges(stream: WriteStream, query: ChangesQuery): Promise<ChangeList> {
+  const { lines: all, ...counts } = await readLines(stream, query);
+  const programs = new Map<string, number>();
+  const changes = all.filter((line): line is Change => "effects" in line && !line.isRoutine);
+  const byProgram = programsAmong(query.listsAll ? [] : changes);
+  const hidden = new Set(byProgram.flatMap((own) => own.slice(0, -1)));
+  const lines = all.filter((line) => {
+    if ("text" in line) return true;
+    if (!query.isWanted(line)) return false;
+    if (hidden.has(line)) programs.set(line.by, (programs.get(line.by) ?? 0) + 1);
+    else if (query.listsAll || line.effects.values().some(verbOf)) return true;
+    else counts.routine += line.writes;
+    return false;
+  });
+  return { ...counts, lines: lines.reverse(), programs, frequent: new Set(byProgram.flat()) };
+}
+
+/** The lines of the period, oldest first. */
+async function readLines(stream: WriteStream, query: ChangesQuery) {
+  const { since, listsAll } = query;
+  let lines: (Change | Break)[] = [];
   let [routine, dropped, firstMs] = [0, 0, 0];
+  // A change becomes routine when a program writes its key again.
+  const dropRoutine = (): void => {
+    const isRoutine = (line: Change | Break): line is Change =>
+      !listsAll && "effects" in line && line.isRoutine;
+    routine += lines.filter((line) => isRoutine(line) && isInPeriod(query, line)).length;
+    lines = lines.filter((line) => !isRoutine(line));
+  };
   const grouper = new Grouper({
     listsRoutine: listsAll,
     onChange: (change) => {
       firstMs ||= change.unixMs;
-      if (all.push(change) > 2 * CHANGES_MAX) dropped += all.splice(0, CHANGES_MAX).length;
+      if (lines.push(change) <= 2 * CHANGES_MAX) return;
+      dropRoutine();
+      dropped += lines.splice(0, lines.length - CHANGES_MAX).length;
     },
     onRoutine: ({ revision }, unixMs) => {
       firstMs ||= unixMs;
-      if (isInPeriod(revision, revision, unixMs)) routine++;
+      if (isInPeriod(query, { first: revision, last: revision, lastMs: unixMs })) routine++;
     },
   });
-  const { firstRevision, hasPoint } = await readWrites(sources, range, since, {
+  const { firstRevision, hasPoint } = await stream(since, {
     add: (writes) => grouper.add(writes),
     interrupt: (about) => {
       grouper.interrupt();
-      all.push(about);
+      lines.push(about);
     },
   });
-  const inPeriod = all.filter(
-    (line) => "text" in line || isInPeriod(line.first, line.last, line.lastMs),
-  );
-  const changes = inPeriod.filter((line): line is Change => "effects" in line && !line.isRoutine);
-  const isProgram = listsAll ? () => false : programTest(changes);
-  const programs = new Map<string, number>();
-  const lines = inPeriod.filter((line) => {
-    if ("text" in line) return true;
-    if (!isWanted(line)) return false;
-    if (isProgram(line)) programs.set(line.author, (programs.get(line.author) ?? 0) + 1);
-    else if (listsAll || [...line.effects.values()].some(verbOf)) return true;
-    else routine += line.writes;
-    return false;
-  });
+  dropRoutine();
   const isWhole = hasPoint || (since.kind === "time" && firstMs > 0 && firstMs <= since.unixMs);
   return {
-    lines: lines.reverse(),
+    lines: lines.filter((line) => "text" in line || isInPeriod(query, line)),
     routine,
-    programs,
     dropped,
     beginsAfter: isWhole ? undefined : firstRevision,
   };
 }
 
-/** Changes without an author are counted by their object, and may be a person's, so the newest stays. */
-function programTest(changes: readonly Change[]): (change: Change) => boolean {
-  const writerOf = ({ author, effects }: Change) =>
-    author === UNKNOWN && effects.size === 1 ? `${author} ${[...effects.keys()]}` : author;
-  const byWriter = Map.groupBy(changes, writerOf);
-  return (change) => {
-    const [{ author }, writer] = [change, writerOf(change)];
-    const own = byWriter.get(writer) ?? [];
-    if (own.length <= PROGRAM_CHANGES) return false;
-    return writer === author ? author !== "" && !TOOLS.test(author) : change !== own.at(-1);
-  };
+/** A write without a time may be in any period. */
+function isInPeriod(
+  { since, until }: ChangesQuery,
+  { first, last, lastMs }: Pick<Change, "first" | "last" | "lastMs">,
+): boolean {
+  if (since.kind === "time" ? lastMs !== 0 && lastMs < since.unixMs : last <= since.revision)
+    return false;
+  if (until.kind === "time") return lastMs <= until.unixMs;
+  return until.kind === "latest" || first <= until.revision;
+}
+
+/** The changes of each author that keeps changing the same keys. The newest of each may still be a person's. */
+export function programsAmong(changes: readonly Change[]): Change[][] {
+  const candidates = changes.filter(({ author }) => author === UNKNOWN || !isOfPerson(author));
+  const byWriter = Map.groupBy(candidates, ({ author, effects }) =>
+    [author, ...effects.keys()].join(" "),
+  );
+  return [...byWriter.values()].filter((own) => own.length > PROGRAM_CHANGES);
 }
 
 /** The newest changes of the cluster, within one short watch; none if that would read too much. */
 export async function latestChanges(sources: WriteSources & { readonly cluster: LiveCluster }) {
-  const [range, { client, patienceMs, history }] = [prefixRange(""), sources.cluster];
+  const range = prefixRange("");
+  const { client, patienceMs, history } = sources.cluster;
   const { current } = await history.read(range.key);
   const revision = Math.max(current - LATEST_REVISIONS, 0);
   const first = Math.max(revision - MARGIN.revisions, await history.oldest(range.key));
   // A long watch delays no write at an etcdx member, but a shell waits for all of its values.
   const limit = await watchLimitOf(client, patienceMs, async () => false);
   if (current + LATEST_REVISIONS - first > limit) return [];
-  const { lines } = await listChanges(sources, {
-    range,
+  const { lines } = await listChanges(writesIn(sources, range), {
     since: { kind: "revision", revision },
     until: { kind: "latest" },
     listsAll: false,

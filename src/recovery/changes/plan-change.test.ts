@@ -12,13 +12,11 @@ import { planObjects } from "../undo/plan-objects.ts";
 import { isWrite } from "../undo/undo-plan.ts";
 import { Change } from "./change.ts";
 import { whatOf } from "./summary.ts";
-import { AROUND, Store } from "./testing/sample-store.ts";
+import { AROUND, inShop, jsonObject, Store } from "./testing/sample-store.ts";
 
 const keyOf = (name: string): string => `/registry/deployments/shop/${name}`;
 const object = (uid: string, more: Partial<Sample> = {}) =>
   deployment({ uid, generation: 1, fields: {}, ...more });
-const jsonObject = (apiVersion: string, kind: string, name: string, more: object = {}) =>
-  Buffer.from(JSON.stringify({ apiVersion, kind, metadata: { name, uid: name }, ...more }));
 
 test("a plan reverts each key that no later write has touched, loses no later value, and can be repeated", () => {
   const keys = ["/a/1", "/a/2", "/a/3", "/a/4", "/a/5"];
@@ -283,89 +281,6 @@ test("an edit between two writes that are reverted is not lost", () => {
   ]);
 });
 
-/** An object in the namespace shop, by its key. */
-function inShop(kind: string, name: string, metadata: object = {}, more: object = {}) {
-  const value = jsonObject("v1", kind, name, {
-    metadata: { uid: kind + name, ...metadata },
-    ...more,
-  });
-  return { [`/registry/${kind.toLowerCase()}s/shop/${name}`]: value };
-}
-
-const APP = { labels: { app: "x" } };
-const APPLIED = {
-  creationTimestamp: "1970-01-02T00:00:00Z",
-  managedFields: [{ manager: "kubectl", operation: "Apply" }],
-};
-const ofRelease = (name: string) => ({ annotations: { "meta.helm.sh/release-name": name } });
-
-test.each([
-  { how: "nothing", deleted: [inShop("Foo", "a"), inShop("Bar", "b")], parts: ["a", "b"] },
-  { how: "--all", deleted: [inShop("Foo", "a"), inShop("Foo", "b")], parts: ["a,b"] },
-  { how: "no list's order", deleted: [inShop("Foo", "b"), inShop("Foo", "a")], parts: ["b", "a"] },
-  {
-    how: "a kind of which one is left",
-    deleted: [inShop("Foo", "a"), inShop("Foo", "b")],
-    left: inShop("Foo", "c"),
-    parts: ["a", "b"],
-  },
-  {
-    how: "a selector",
-    deleted: [inShop("Foo", "a", APP), inShop("Bar", "b", APP)],
-    left: inShop("Foo", "c"),
-    parts: ["a,b"],
-  },
-  {
-    how: "a label that is left",
-    deleted: [inShop("Foo", "a", APP), inShop("Bar", "b", APP)],
-    left: inShop("Foo", "c", APP),
-    parts: ["a", "b"],
-  },
-  {
-    how: "a file",
-    deleted: [inShop("Foo", "a", APPLIED), inShop("Bar", "b", APPLIED), inShop("Baz", "c")],
-    parts: ["a,b", "c"],
-  },
-  {
-    how: "a reference",
-    deleted: [inShop("Foo", "a", {}, { spec: { secretName: "b" } }), inShop("Bar", "b")],
-    parts: ["a,b"],
-  },
-  {
-    how: "an owner",
-    deleted: [
-      inShop("Foo", "a"),
-      inShop("Bar", "b"),
-      inShop("Baz", "c", { ownerReferences: [{ uid: "Fooa" }] }),
-    ],
-    parts: ["a,c", "b"],
-  },
-  {
-    how: "a release",
-    deleted: [
-      inShop("Foo", "a", ofRelease("r")),
-      inShop("Foo", "b"),
-      inShop("Secret", "sh.helm.release.v1.r.v1"),
-    ],
-    parts: ["a,sh.helm.release.v1.r.v1", "b"],
-  },
-  {
-    how: "a folder of which a key is left",
-    deleted: [{ "/a/1": Uint8Array.of(1) }, { "/a/2": Uint8Array.of(1) }],
-    left: { "/a/3": Uint8Array.of(1) },
-    parts: ["1", "2"],
-  },
-])(
-  "deletes of one moment that share $how are the parts $parts",
-  async ({ deleted, left, parts }) => {
-    const store = new Store();
-    for (const values of [...deleted, left ?? {}]) store.write(values);
-    for (const [at, [name = ""]] of deleted.map(Object.keys).entries())
-      store.write({ [name]: undefined }, at === 0 ? 60_000 : 1);
-    expect(await store.parts()).toEqual(parts);
-  },
-);
-
 test.each([
   { metadata: {}, changes: 8 },
   { metadata: { ownerReferences: [{ uid: "o", controller: true }] }, changes: 8 },
@@ -448,14 +363,6 @@ test("among named revisions, a dependent that its controller has created again i
   expect(store.plan(change)).toMatchObject([{ action: "restore" }, { action: "keep" }]);
 });
 
-test("an edit without an author, as by an undo, is no part of the apply that follows", async () => {
-  const store = new Store();
-  store.write(inShop("ConfigMap", "a", {}, { data: { k: "bad" } }));
-  store.write(inShop("ConfigMap", "a", {}, { data: { k: "good" } }));
-  store.write(inShop("ConfigMap", "b", APPLIED), 1);
-  expect(await store.parts()).toEqual(["a", "b"]);
-});
-
 test("a created object stays if it has adopted an older one", () => {
   const store = new Store();
   store.write(inShop("Secret", "s"));
@@ -529,7 +436,7 @@ test("an undo is not taken for a write of the manager whose record it brings bac
   expect(store.changes.map(({ author }) => author)).toEqual([
     "kubectl",
     "kubectl-patch",
-    "(unknown)",
+    "(direct)",
   ]);
 });
 

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The writes of a period, oldest first: from each timeline that the running cluster descends from, and then
-// from the cluster's own history.
+// from the cluster's own history. The cluster also supplies what it still has from before the archive began.
+//
+//   cluster   2 ... 40                        91 ... 95
+//   archive            41 ... 90
 
 import { binaryString } from "../../base/binary-string.ts";
 import type { Reporter } from "../../base/contracts/reporter.ts";
@@ -17,6 +20,7 @@ import type { ClusterHistory } from "../history/cluster-history.ts";
 import { awaitSegment, endsBeforeHistory } from "../history/next-segment.ts";
 import { compactedMeanwhile } from "../history/past.ts";
 import type { RevisionTimes } from "../history/revision-times.ts";
+import { isOfCluster, timelineOfCluster } from "../read/choose-timeline.ts";
 import type { KeyEvent } from "../read/key-event.ts";
 import type { Target } from "../read/target.ts";
 import { relationOf } from "../undo/same-history.ts";
@@ -51,47 +55,110 @@ export type Start = Exclude<Target, { kind: "latest" }>;
 export const MARGIN = { ms: 60_000, revisions: 2000 };
 
 /**
- * Reads from a little before a point on, or from as close to it as the sources reach.
+ * Sends the writes from a little before a point on to a sink, or from as close to it as the sources reach.
  * @returns the revision after which it has begun, and whether that is known to precede the point
  */
-export async function readWrites(
-  sources: WriteSources,
-  range: KeyRange,
+export type WriteStream = (
   point: Start,
   sink: WriteSink,
-) {
-  const { cluster } = sources;
-  const since: Start =
-    point.kind === "time"
-      ? { ...point, unixMs: point.unixMs - MARGIN.ms }
-      : { ...point, revision: Math.max(point.revision - MARGIN.revisions, 1) };
-  const live = cluster && (await liveFacts(cluster, range));
-  let { listed } = sources;
-  const isLive = point.kind === "revision" && point.revision > (live?.oldest ?? 0);
-  if (listed && live && !isLive && endsBeforeHistory(listed, live))
-    listed = await awaitSegment(listed, live.clusterId, live.oldest);
-  const archived =
-    listed && (await fromArchive(sources, listed, live?.clusterId, range, since, sink));
-  const isArchived = listed?.all.bases.some((base) => !isAfter(base, point)) ?? false;
-  if (cluster === undefined) return { firstRevision: archived?.first ?? 0, hasPoint: isArchived };
-  let after = archived?.isContinued ? archived.last : await liveStart(cluster, since);
+) => Promise<{ readonly firstRevision: number; readonly hasPoint: boolean }>;
+
+export function writesIn(sources: WriteSources, range: KeyRange): WriteStream {
+  return async (point, sink) => {
+    const since: Start =
+      point.kind === "time"
+        ? { ...point, unixMs: point.unixMs - MARGIN.ms }
+        : { ...point, revision: Math.max(point.revision - MARGIN.revisions, 1) };
+    const { cluster, listed } = sources;
+    const reading = { ...sources, range, point, since, sink };
+    if (cluster !== undefined) return fromBoth({ ...reading, cluster });
+    const archived = listed && (await fromArchive(reading, listed, undefined));
+    return { firstRevision: archived?.first ?? 0, hasPoint: hasBackupBefore(listed, point) };
+  };
+}
+
+interface Reading extends WriteSources {
+  readonly range: KeyRange;
+  readonly point: Start;
+  /** The point, less the margin. */
+  readonly since: Start;
+  readonly sink: WriteSink;
+}
+
+type LiveReading = Reading & { readonly cluster: LiveCluster };
+type LiveFacts = Awaited<ReturnType<typeof liveFacts>>;
+
+async function fromBoth(reading: LiveReading) {
+  const { cluster, range, point, since } = reading;
+  const live = await liveFacts(cluster, range);
+  const listed = await listedWithNextSegment(reading, live);
+  const early = listed && (await beforeArchive(reading, listed, live));
+  const archived = listed && (await fromArchive(reading, listed, live.clusterId));
+  const start = archived?.isContinued
+    ? archived.last
+    : (early?.last ?? (await liveStart(cluster, since)));
   const oldest = await cluster.history.oldest(range.key);
-  if (archived !== undefined && (!archived.isContinued || after < oldest)) {
-    const text = archived.isContinued
-      ? `the changes in revisions ${after + 1} to ${oldest} are compacted, and not archived yet; try again after the next segment`
-      : "the cluster does not continue the archive: it was restored, or has lost its data";
-    if (archived.isContinued) reportGap(sources, text, after);
-    sink.interrupt({ text, unixMs: 0 });
-  }
-  after = Math.max(after, oldest);
+  if (archived !== undefined) reportSeam(reading, archived, oldest);
+  const after = Math.max(start, oldest);
+  await fromCluster(reading, after, Infinity);
+  const firstRevision = early?.first ?? archived?.first ?? after;
+  const wanted = early || !archived ? await liveStart(cluster, point) : 0;
+  const hasPoint = hasBackupBefore(listed, point) || firstRevision <= Math.max(wanted, 1);
+  return { firstRevision, hasPoint };
+}
+
+function hasBackupBefore(listed: ListedArchive | undefined, point: Start): boolean {
+  return listed?.all.bases.some((base) => !isAfter(base, point)) ?? false;
+}
+
+/** Waits for the next segment if only that can have changes which the reading needs. */
+async function listedWithNextSegment({ listed, point }: Reading, live: LiveFacts) {
+  const isLive = point.kind === "revision" && point.revision > live.oldest;
+  return listed && !isLive && endsBeforeHistory(listed, live)
+    ? awaitSegment(listed, live.clusterId, live.oldest)
+    : listed;
+}
+
+/** Reads the cluster's writes that precede its archive's first backup. Undefined if none is needed or at hand. */
+async function beforeArchive(reading: LiveReading, listed: ListedArchive, live: LiveFacts) {
+  const { cluster, since } = reading;
+  const { all } = listed;
+  const isOnlyLater = all.bases.length > 0 && all.bases.every((base) => isAfter(base, since));
+  // With several timelines, the cluster's early revisions may be those of any of them.
+  if (!isOnlyLater || all.timelines.length > 1) return undefined;
+  if (!isOfCluster(timelineOfCluster(all, live.clusterId, listed.timeline), live.clusterId))
+    return undefined;
+  const last = Math.min(...all.bases.map(({ revision }) => revision));
+  const first = Math.max(await liveStart(cluster, since), live.oldest, 1);
+  if (first >= last || last > live.current) return undefined;
+  // The archive is there to spare the cluster a long watch.
+  if (!(await cluster.history.mayWatch(first, live.current))) return undefined;
+  await fromCluster(reading, first, last);
+  return { first, last };
+}
+
+/** Reports why the cluster's history does not begin where the archive ends, if it does not. */
+function reportSeam(
+  reading: Reading,
+  { last, isContinued }: { readonly last: number; readonly isContinued: boolean },
+  oldest: number,
+): void {
+  if (isContinued && last >= oldest) return;
+  const text = isContinued
+    ? `the changes in revisions ${last + 1} to ${oldest} are compacted, and not archived yet; try again after the next segment`
+    : "the cluster does not continue the archive: it was restored, or has lost its data";
+  if (isContinued) reportGap(reading, text, last);
+  reading.sink.interrupt({ text, unixMs: 0 });
+}
+
+async function fromCluster({ cluster, range, sink }: LiveReading, after: number, last: number) {
   for await (const events of cluster.history.changes(range, after, true)) {
-    const revisions = [...Map.groupBy(events, ({ kv }) => kv.modRevision)];
+    const wanted = events.filter(({ kv }) => kv.modRevision <= last);
+    const revisions = [...Map.groupBy(wanted, ({ kv }) => kv.modRevision)];
     const timesMs = await cluster.times.of(revisions.map(([revision]) => revision));
     for (const [at, [, some]] of revisions.entries()) sink.add(writesOf(some, timesMs[at] ?? 0));
+    if (wanted.length < events.length) return;
   }
-  const firstRevision = archived?.first ?? after;
-  const start = archived === undefined ? await liveStart(cluster, point) : 0;
-  return { firstRevision, hasPoint: isArchived || firstRevision <= Math.max(start, 1) };
 }
 
 function reportGap({ onGap, reporter }: WriteSources, text: string, revision: number): void {
@@ -115,15 +182,8 @@ async function liveStart({ times }: LiveCluster, since: Start): Promise<number> 
   }
 }
 
-function fromArchive(
-  sources: WriteSources,
-  listed: ListedArchive,
-  clusterId: bigint | undefined,
-  range: KeyRange,
-  since: Start,
-  sink: WriteSink,
-) {
-  const { cluster, withArchive, reporter } = sources;
+function fromArchive(reading: Reading, listed: ListedArchive, clusterId: bigint | undefined) {
+  const { cluster, withArchive, reporter, range, since, sink } = reading;
   const periods = ancestryOf(listed, since, clusterId);
   if (periods.length === 0) return undefined;
   return withArchive(async (archive: ArchiveReader) => {
@@ -135,13 +195,11 @@ function fromArchive(
         note: (text) => reporter.note(text),
         refuseUnlessForced: (...texts) => reporter.refuseUnlessForced(...texts),
         reportIncomplete: (text) => {
-          reportGap(sources, text, archive.revision);
+          reportGap(reading, text, archive.revision);
           sink.interrupt({ text, unixMs: archive.unixMs });
         },
       });
-      for await (const events of versions.events())
-        for (const some of Map.groupBy(events, ({ kv }) => kv.modRevision).values())
-          sink.add(writesOf(some, some[0]?.timeMs ?? 0));
+      for await (const events of versions.events()) addArchived(sink, events);
       first ||= versions.firstRevision;
     }
     const last = archive.revision;
@@ -156,6 +214,11 @@ function fromArchive(
     );
     return { first, last, isContinued: relation.kind !== "different" };
   });
+}
+
+function addArchived(sink: WriteSink, events: readonly KeyEvent[]): void {
+  for (const some of Map.groupBy(events, ({ kv }) => kv.modRevision).values())
+    sink.add(writesOf(some, some[0]?.timeMs ?? 0));
 }
 
 /** @param events those of one revision */

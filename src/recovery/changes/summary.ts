@@ -3,8 +3,7 @@
 import { bytesOf } from "../../base/binary-string.ts";
 import { decodeBytes } from "../../base/byte-text.ts";
 import { counted } from "../../base/counted.ts";
-import { type Change, type KeyEffect, type Verb, verbOf } from "./change.ts";
-import { sharedFolder } from "./grouper.ts";
+import { type Change, type KeyEffect, sharedFolder, type Verb, verbOf } from "./change.ts";
 import { HELM_RELEASE } from "./object-write.ts";
 
 const VERBS: readonly Verb[] = ["created", "changed", "replaced", "deleted"];
@@ -25,7 +24,10 @@ export function whereOf({ places, isOfKubernetes }: Change): string {
 export function whatOf({
   effects,
   isOfKubernetes,
-}: Pick<Change, "effects" | "isOfKubernetes">): string {
+}: {
+  readonly effects: ReadonlyMap<string, KeyEffect>;
+  readonly isOfKubernetes: boolean;
+}): string {
   const all = [...effects.values()].filter((effect) => verbOf(effect) !== undefined);
   const releases = all.filter(({ label }) => HELM_RELEASE.test(label));
   const others = all.filter((effect) => !effect.isCascade && !releases.includes(effect));
@@ -38,13 +40,20 @@ export function whatOf({
       : `${verb} ${namesOf(some, noun)}${verb === "changed" ? fieldsOf(some) : ""}`;
   });
   const cascade = all.filter(({ isCascade }) => isCascade).length;
-  const newest = releases.find(({ existed, isCascade }) => !existed && !isCascade);
-  const [, release, version] = HELM_RELEASE.exec(newest?.label ?? "") ?? [];
+  const record = releases.find(({ existed, isCascade }) => !existed && !isCascade);
   return (
-    (release === undefined ? "" : `release ${text(release)}, revision ${version}: `) +
+    releaseText(record, others.length > 0 ? releases : []) +
     (parts.join("; ") || "no lasting effect") +
     (cascade === 0 ? "" : `, and with it ${counted(cascade, noun)}`)
   );
+}
+
+/** @param created the record of a new revision */
+function releaseText(created: KeyEffect | undefined, records: readonly KeyEffect[]): string {
+  const record = created ?? records.find(({ isCascade }) => !isCascade);
+  const [, release, version] = HELM_RELEASE.exec(record?.label ?? "") ?? [];
+  if (release === undefined) return "";
+  return `release ${text(release)}${created ? `, revision ${version}` : ""}: `;
 }
 
 function namesOf(effects: readonly KeyEffect[], noun: string): string {

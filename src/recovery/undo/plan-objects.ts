@@ -2,10 +2,13 @@
 //
 // What every undo must know of Kubernetes. Its writes bypass the API server while the controllers run, so
 // the plan does what the API server would do, in an order that gives no controller a reason to interfere.
+//
+//   first     the definitions, and then the ServiceAccounts
+//   then      a Deployment, then its ReplicaSets, then their Pods, each in a round of its own
+//   then      encrypted objects, the addresses of Services, and the deletes
+//   last      a deleted Namespace, since no controller can create anything in it before
 
-import { bytesOf } from "../../base/binary-string.ts";
-import { shellWord } from "../../base/shell-word.ts";
-import { escapeForTerminal, printable } from "../../base/terminal-text.ts";
+import { printable } from "../../base/terminal-text.ts";
 import { nodePortsOf } from "../../kubernetes/allocation.ts";
 import { hasVersion, irreversibility } from "../../kubernetes/irreversibility.ts";
 import {
@@ -16,9 +19,12 @@ import {
   needsItsService,
   ROUTINE_KEYS,
   rootsWith,
+  volumeKey,
 } from "../../kubernetes/object-key.ts";
 import { isOpaqueObject, StoredObject } from "../../kubernetes/stored-object.ts";
 import { concernedRule } from "../../kubernetes/update-rules.ts";
+import { commandText, conflict, kubectl, shown } from "./conflict.ts";
+import { type DestructionFacts, destructiveSteps } from "./destruction.ts";
 import { isWrite, type Step } from "./undo-plan.ts";
 
 /** The order of the writes. Each owner in the plan adds one round to its dependents. */
@@ -27,45 +33,21 @@ const OWNERS_MAX = 20;
 const GRACE_SECONDS_DEFAULT = 30;
 /** Controllers derive these from their owners, but people can create them too. */
 const OWNED_TYPES = ["pods", "replicasets", "controllerrevisions", "endpointslices"];
-const DERIVED_TYPES = [...OWNED_TYPES, "endpoints"];
+export const DERIVED_TYPES = [...OWNED_TYPES, "endpoints"];
 
 /** Keys are binary strings. */
-export interface RelatedObjects {
-  /** The Namespaces, definitions and volumes that the plan refers to, and that do not exist. */
-  readonly absent: ReadonlySet<string>;
+export interface RelatedObjects extends DestructionFacts {
   /** The keys under each of `contentPrefixes` that could be read. */
   readonly contents: ReadonlyMap<string, readonly string[]>;
   /** The keys under `ownedPrefixes` that no controller owns. */
   readonly ownerless: ReadonlySet<string>;
   readonly services: ReadonlyMap<string, StoredObject>;
-  /** Those of the claims that come back. */
-  readonly volumes: ReadonlyMap<string, StoredObject>;
-  /** Those of the custom resources that come back. */
+  /** The definition of each custom resource that the plan restores. */
   readonly definitions: ReadonlyMap<string, StoredObject>;
-  /** By the key of an object that the plan removes: the older objects that it has come to own. */
-  readonly adopted: ReadonlyMap<string, readonly Adoption[]>;
-}
-
-export interface Adoption {
-  readonly name: string;
-  /** The UID of its direct owner, which may be a dependent itself. Undefined if it is encrypted. */
-  readonly owner: string | undefined;
-}
-
-/** Whether a step ends the present object, so that the garbage collector deletes its dependents. */
-export function removesObject({ name, action, before, now }: Step): boolean {
-  if (now === undefined || now.isTerminating) return false;
-  if (action !== "restore") return action === "delete";
-  return StoredObject.of(name, before?.value)?.metadata.uid !== now.metadata.uid;
 }
 
 export function namespaceKey(root: string, namespace: string): string {
   return `${rootsWith(root)[0]}namespaces/${namespace}`;
-}
-
-export function volumeKey(root: string, object: StoredObject): string | undefined {
-  const name = object.is("PersistentVolumeClaim") ? object.spec.volumeName : undefined;
-  return name ? `${root}persistentvolumes/${name}` : undefined;
 }
 
 /** Where the contents of a Namespace or a definition are; nothing for other objects. */
@@ -100,49 +82,35 @@ export function planObjects(
     byUid: new Map([...objects.values()].map((object) => [object.metadata.uid, object])),
     taken: takenAddresses(steps, related.services),
   };
-  const planned = steps.map((step) => {
-    if (step.action === "delete" && step.now !== undefined) return removal(step, step.now, plan);
-    const object = objects.get(step.name);
-    if (object !== undefined) return restoration(step, object, plan);
-    if (needsItsService(step.name)) return { ...step, round: ROUND.address };
-    if (!step.before || !isOpaqueObject(step.name, step.before.value)) return step;
-    const missing = step.action === "restore" ? missingNamespace(step, plan) : undefined;
-    return missing === undefined ? { ...step, round: ROUND.opaque } : conflict(step, missing);
-  });
-  const results = withoutOrphans(planned, objects);
-  const owners = keptOwners(results, related.adopted);
-  if (owners.size === 0) return results;
-  // Other steps may have relied on their removal.
+  const results = withoutOrphans(
+    steps.map((step) => completed(step, plan)),
+    objects,
+  );
+  const destructive = destructiveSteps(results, related);
+  if (destructive.size === 0) return results;
+  // Other steps may have relied on these.
   const rest = steps.map((step) => {
-    const reason = owners.get(step.name);
+    const reason = destructive.get(step.name);
     return reason === undefined ? step : conflict(step, reason);
   });
   return planObjects(rest, related, nowMs);
 }
 
-/** The keys whose removal would take an older object along, each with the reason. */
-function keptOwners(
-  steps: readonly Step[],
-  adopted: RelatedObjects["adopted"],
-): Map<string, string> {
-  const writes = new Map(steps.filter(isWrite).map((step) => [step.name, step]));
-  const staysOwned = ({ name, owner = "" }: Adoption): boolean => {
-    const step = writes.get(name);
-    if (step?.action !== "restore") return step === undefined;
-    return StoredObject.of(name, step.before?.value)?.owners.includes(owner) ?? false;
-  };
-  const reasons = new Map<string, string>();
-  for (const [name, { now }] of writes) {
-    const older = adopted.get(name)?.find(staysOwned);
-    if (older === undefined || now === undefined) continue;
-    const fate = older.owner === undefined ? "is encrypted, and may be" : "would be";
-    reasons.set(
-      name,
-      `the older ${shown(older.name)} ${fate} deleted with it; ${deleteCommand(name, now, "--cascade=orphan")} keeps that`,
-    );
-  }
-  return reasons;
+function completed(step: Step, plan: Plan): Step {
+  const { name, action, before, now } = step;
+  if (action === "delete" && now !== undefined) return removal(step, now, plan);
+  if (action === "delete" && step.isOpaque) return { ...step, round: ROUND.removal };
+  const object = plan.objects.get(name);
+  if (object !== undefined) return restoration(step, object, plan);
+  if (needsItsService(name)) return { ...step, round: ROUND.address };
+  if (!before || !isOpaqueObject(name, before.value)) return step;
+  const missing = action === "restore" ? missingNamespace(step, plan) : undefined;
+  if (missing !== undefined) return conflict(step, missing);
+  return { ...step, round: isAccount(name) ? ROUND.container : ROUND.opaque };
 }
+
+/** The token controller deletes a token whose ServiceAccount does not exist. */
+const isAccount = (name: string): boolean => locate(name)?.type === "serviceaccounts";
 
 interface Plan extends RelatedObjects {
   readonly nowMs: number;
@@ -154,39 +122,21 @@ interface Plan extends RelatedObjects {
   readonly taken: Map<string, string>;
 }
 
-const shown = (name: string): string => escapeForTerminal(bytesOf(name));
-
-export function conflict(step: Step, reason: string): Step {
-  const omission = `${shown(step.name)} is left as it is: ${reason}`;
-  return { ...step, action: "conflict", reason, omission };
-}
-
 function restoration(step: Step, object: StoredObject, plan: Plan): Step {
   const { name, now } = step;
   if (object.isTerminating && now === undefined)
     return { ...step, action: "skip", reason: "it was already terminating" };
-  const missing = missingNamespace(step, plan);
-  if (missing !== undefined) return conflict(step, missing);
   const isOther = now !== undefined && now.metadata.uid !== object.metadata.uid;
-  if (isOther && needsTermination(now))
-    return conflict(
-      step,
-      `another object has its name; run ${deleteCommand(name, now)}, and repeat the undo`,
-    );
   const harm =
-    (now && irreversibility(object, now)) ??
+    missingNamespace(step, plan) ??
+    (isOther ? occupiedName(name, now) : undefined) ??
+    (now && irreversibleEdit(name, object, now)) ??
     lostVersion(name, object, plan) ??
     brokenRule(step, object, plan) ??
-    takenVolume(step, object, plan);
+    takenVolume(step, object, plan) ??
+    takenAddress(name, object, plan);
   if (harm !== undefined) return conflict(step, harm);
-  const addresses = object.is("Service") ? addressesOf(object) : [];
-  const used = addresses.find((address) => (plan.taken.get(address) ?? name) !== name);
-  if (used !== undefined)
-    return conflict(
-      step,
-      `${shown(plan.taken.get(used) ?? "")} has its ${used} now; free that, and repeat the undo`,
-    );
-  for (const address of addresses) plan.taken.set(address, name);
+  for (const address of addressesOf(object)) plan.taken.set(address, name);
   // A kubelet does not start a pod again that it has begun to stop.
   const isReplaced = isOther || (now?.isTerminating === true && object.is("Pod"));
   const omission = lostData(step, object, plan) ?? lostDefinition(step, plan);
@@ -200,13 +150,32 @@ function restoration(step: Step, object: StoredObject, plan: Plan): Step {
   };
 }
 
+function occupiedName(name: string, now: StoredObject): string | undefined {
+  return needsTermination(now)
+    ? `another object has its name; run ${kubectl("delete", name, now)}, and repeat the undo`
+    : undefined;
+}
+
+function irreversibleEdit(name: string, object: StoredObject, now: StoredObject) {
+  const reason = irreversibility(object, now);
+  return reason && `${reason}; correct what can be corrected with ${kubectl("edit", name, now)}`;
+}
+
+function takenAddress(name: string, object: StoredObject, { taken, services }: Plan) {
+  const address = addressesOf(object).find((each) => (taken.get(each) ?? name) !== name);
+  const holder = taken.get(address ?? "");
+  if (holder === undefined) return undefined;
+  const deletion = kubectl("delete", holder, services.get(holder) ?? object);
+  return `${shown(holder)} has its ${address} now; free that, for example with ${deletion}, and repeat the undo`;
+}
+
 function missingNamespace({ name }: Step, { absent, steps }: Plan): string | undefined {
   const { root = "", namespace = "" } = locate(name) ?? {};
   const home = namespaceKey(root, namespace);
   const isHomeless =
     absent.has(home) && !absent.has(namespaceKey(root, "default")) && !isWrite(steps.get(home));
   return namespace !== "" && isHomeless
-    ? `its namespace does not exist; bring back ${shown(home)} first`
+    ? `its namespace does not exist; bring back ${shown(home)} first, or run ${commandText("kubectl", "create", "namespace", namespace)}`
     : undefined;
 }
 
@@ -222,7 +191,8 @@ function roundOf({ name, now }: Step, object: StoredObject, { byUid }: Plan): nu
     ];
     if (owners.length === 0) break;
   }
-  return ROUND.object + depth;
+  // An account follows its owners, and precedes its tokens.
+  return ROUND.object + depth - (isAccount(name) ? 0.5 : 0);
 }
 
 function lostData(
@@ -236,7 +206,7 @@ function lostData(
   if (now !== undefined) return undefined;
   if (object.is("PersistentVolume") && object.spec.persistentVolumeReclaimPolicy === "Delete")
     return `${shown(name)} has the reclaim policy Delete, so its data may be gone; etcd has only the object`;
-  const volume = volumeKey(locate(name)?.root ?? "", object);
+  const volume = volumeKey(name, object);
   return volume !== undefined && absent.has(volume) && !isWrite(steps.get(volume))
     ? `the volume of ${shown(name)} has been deleted, and etcd cannot bring its data back`
     : undefined;
@@ -259,15 +229,15 @@ function lostVersion(name: string, { apiVersion }: StoredObject, plan: Plan): st
   const version = apiVersion.slice(apiVersion.indexOf("/") + 1);
   return definition === undefined || hasVersion(definition, version)
     ? undefined
-    : `its definition no longer has the version ${printable(version)}; add that again, and repeat the undo`;
+    : `its definition no longer has the version ${printable(version)}; add that again with ${kubectl("edit", key, definition)}, and repeat the undo`;
 }
 
 /** Kubernetes would mark the claim as lost. */
 function takenVolume({ name, now }: Step, claim: StoredObject, plan: Plan): string | undefined {
-  const key = volumeKey(locate(name)?.root ?? "", claim) ?? "";
+  const key = volumeKey(name, claim) ?? "";
   const { uid } = (plan.objects.get(key) ?? plan.volumes.get(key))?.spec.claimRef ?? {};
   return uid && uid !== claim.metadata.uid && now === undefined
-    ? `${shown(key)} belongs to another claim now`
+    ? `${shown(key)} belongs to another claim now, which ${kubectl("describe", key, undefined)} shows`
     : undefined;
 }
 
@@ -277,7 +247,7 @@ function brokenRule({ name, now }: Step, object: StoredObject, plan: Plan): stri
   const rule = definition && isUpdate ? concernedRule(definition, object, now) : undefined;
   return (
     rule &&
-    `its definition may forbid the way back (${printable(rule)}); correct it with kubectl edit, which checks that`
+    `its definition may forbid the way back (${printable(rule)}); correct it with ${kubectl("edit", name, object)}, which checks that`
   );
 }
 
@@ -293,7 +263,7 @@ function removal(step: Step, now: StoredObject, plan: Plan): Step {
   if (hasOtherContents(name, now, plan))
     return conflict(
       step,
-      `it has other objects; to delete them too, run ${deleteCommand(name, now)}`,
+      `it has other objects; to delete them too, run ${kubectl("delete", name, now)}`,
     );
   const round = contentPrefixes(name, now).length > 0 ? ROUND.namespace : ROUND.removal;
   if (!needsTermination(now)) return { ...step, round };
@@ -327,26 +297,9 @@ function hasOtherContents(name: string, now: StoredObject, plan: Plan): boolean 
   return contentPrefixes(name, now).some((prefix) => contents.get(prefix)?.some(isOther) ?? true);
 }
 
-function deleteCommand(
-  name: string,
-  { kind, apiVersion }: StoredObject,
-  ...flags: string[]
-): string {
-  const { namespace = "", name: label = "" } = locate(name) ?? {};
-  const type = [kind.toLowerCase(), ...apiVersion.split("/").slice(0, -1)].join(".");
-  const words = [
-    "kubectl",
-    "delete",
-    type,
-    label,
-    ...(namespace && kind !== "Namespace" ? ["-n", namespace] : []),
-    ...flags,
-  ];
-  return `\`${words.map(shellWord).join(" ")}\``;
-}
-
 /** A direct write bypasses the allocators. */
-function addressesOf({ spec }: StoredObject): string[] {
+function addressesOf(object: StoredObject): string[] {
+  const spec = object.is("Service") ? object.spec : {};
   const { clusterIPs = [] } = spec;
   return [
     ...clusterIPs.filter((address) => address !== "None").map((address) => `address ${address}`),
@@ -383,18 +336,18 @@ function withoutOrphans(
     const isLost = (uid: string): boolean =>
       now === undefined ? blocked.has(uid) : !written.has(uid) && !now.owners.includes(uid);
     const isOrphan = isWrite(step) && object.owners.length > 0 && object.owners.every(isLost);
-    if (isOrphan)
-      results.set(
-        step,
-        now === undefined
-          ? { ...step, action: "skip", reason: "its owner does not come back" }
-          : conflict(
-              step,
-              "it would be deleted if its earlier owner is gone; correct it with kubectl edit",
-            ),
-      );
+    if (isOrphan) results.set(step, orphan(step, now));
     if (isWrite(step) && !isOrphan) written.add(object.metadata.uid);
     else if (now === undefined) blocked.add(object.metadata.uid);
   }
   return steps.map((step) => results.get(step) ?? step);
+}
+
+function orphan(step: Step, now: StoredObject | undefined): Step {
+  if (now === undefined) return { ...step, action: "skip", reason: "its owner does not come back" };
+  const edit = kubectl("edit", step.name, now);
+  return conflict(
+    step,
+    `it would be deleted if its earlier owner is gone; correct it with ${edit}`,
+  );
 }

@@ -177,7 +177,7 @@ async function archivedHistory(
   advice: string,
   mayRepeat: boolean,
 ): Promise<PrefixHistory> {
-  const { until, range, history } = undo;
+  const { range, history } = undo;
   const targetRevision = archive.revision;
   const atTarget = await relationAt(archive, undo, undo);
   const { changes, isUntilOpen } = await archivedChanges(undo, archive);
@@ -191,12 +191,7 @@ async function archivedHistory(
       ? ` The cluster has its own revision ${targetRevision}: for a mistake that was made after the restore or the loss, omit --from.`
       : "";
     acceptSeparation(undo, `${separation}.${own}`, targetRevision, archive.revision, changes);
-  } else if (isUntilOpen && until !== undefined) {
-    const { kind, reason } = archive.obstacle ?? {};
-    if (archive.revision < undo.current)
-      untilPoint = await livePoint(undo, until, "--until", kind === "end" ? advice : `${reason}`);
-    changes.untilRevision = untilPoint?.revision ?? undo.current;
-  }
+  } else if (isUntilOpen) untilPoint = await liveUntil(undo, archive, changes, advice);
   const result = resultOf(undo, targetRevision, changes);
   if (relation.kind === "same") {
     await changes.addAll(history.changes(range, archive.revision, true));
@@ -211,6 +206,18 @@ async function archivedHistory(
   else if (mayRepeat && archive.obstacle?.kind === "end") throw new OvertakenError();
   else await addChangesAfterGap(undo, archive, targetRevision, changes);
   return { ...result, hasGap: true };
+}
+
+/** Takes the end of the mistake from the cluster, since the archive ends before its time. */
+async function liveUntil(undo: Undo, archive: ArchiveReader, changes: KeyChanges, advice: string) {
+  const { until = LATEST, current } = undo;
+  const { kind, reason } = archive.obstacle ?? {};
+  const point =
+    archive.revision < current
+      ? await livePoint(undo, until, "--until", kind === "end" ? advice : `${reason}`)
+      : undefined;
+  changes.untilRevision = point?.revision ?? current;
+  return point;
 }
 
 /** Across two histories, only missing keys can come back. */

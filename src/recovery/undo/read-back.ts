@@ -3,37 +3,19 @@
 // Controllers can take a write back, so an undo of objects checks its result.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
-import { bytesOf } from "../../base/binary-string.ts";
-import { copyBytes } from "../../base/bytes.ts";
+import { isAutomatic, locate, ROUTINE_KEYS } from "../../kubernetes/object-key.ts";
 import { differingFields } from "../../kubernetes/revert-fields.ts";
 import { isOpaqueObject, StoredObject } from "../../kubernetes/stored-object.ts";
+import { DERIVED_TYPES } from "./plan-objects.ts";
+import { readKeys } from "./read-keys.ts";
 import { isWrite, type Step } from "./undo-plan.ts";
-import { type Cluster, callOptions } from "./undo-request.ts";
+import type { Cluster } from "./undo-request.ts";
 
 /** The time that controllers get to react. */
 const SETTLE_MS = 2000;
-const READERS = 16;
-
-/** The present pairs of some keys, which are binary strings. */
-export async function readKeys(
-  cluster: Cluster,
-  names: Iterable<string>,
-): Promise<Map<string, KeyValue>> {
-  const [queue, pairs] = [[...names].values(), new Map<string, KeyValue>()];
-  const reader = async (): Promise<void> => {
-    for (const name of queue) {
-      const options = { ...callOptions(cluster), repeatable: true };
-      const {
-        kvs: [kv],
-      } = await cluster.client.call(KVService.range, { key: bytesOf(name) }, options);
-      if (kv !== undefined) pairs.set(name, { ...kv, value: copyBytes(kv.value) });
-    }
-  };
-  await Promise.all(Array.from({ length: READERS }, reader));
-  return pairs;
-}
+/** Controllers delete and replace these in their ordinary work. */
+const REPLACEABLE_TYPES = [...DERIVED_TYPES, "jobs"];
 
 /** The written objects that have not stayed, each with what has become of it. */
 export async function readBack(
@@ -44,7 +26,7 @@ export async function readBack(
     now !== undefined ||
     (before !== undefined &&
       (isOpaqueObject(name, before.value) || !!StoredObject.of(name, before.value)));
-  const steps = written.filter((step) => isWrite(step) && !step.isDerived && isObject(step));
+  const steps = written.filter((step) => isWrite(step) && !isReplaceable(step) && isObject(step));
   if (steps.length === 0) return [];
   await sleep(SETTLE_MS);
   const pairs = await readKeys(
@@ -55,6 +37,12 @@ export async function readBack(
     const fate = fateOf(step, pairs.get(step.name));
     return fate === undefined ? [] : [[step, fate] as [Step, string]];
   });
+}
+
+/** A controller cannot make the content of its other objects anew, such as a password or a claim's data. */
+function isReplaceable({ name, isDerived = false }: Step): boolean {
+  const isOfType = REPLACEABLE_TYPES.includes(locate(name)?.type ?? "");
+  return isDerived && (isOfType || isAutomatic(name) || ROUTINE_KEYS.test(name));
 }
 
 function fateOf(step: Step, kv: KeyValue | undefined): string | undefined {

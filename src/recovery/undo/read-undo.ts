@@ -7,7 +7,7 @@ import { binaryString } from "../../base/binary-string.ts";
 import { copyBytes, equalBytes } from "../../base/bytes.ts";
 import { behind } from "../../base/key-range.ts";
 import { RpcError, withinRateLimits } from "../../client/index.ts";
-import { StoredObject } from "../../kubernetes/stored-object.ts";
+import { presentObject } from "../../kubernetes/stored-object.ts";
 import { clusterSource } from "../history/cluster-source.ts";
 import { eachPair } from "../history/key-source.ts";
 import { type PrefixHistory, prefixHistory } from "./prefix-history.ts";
@@ -51,7 +51,8 @@ async function presentKeys(
       if (change === undefined && modRevision <= targetRevision) continue;
       const hasEarlierValue =
         change?.before !== undefined && equalBytes(value, change.before.value);
-      const object = isSelected && change ? StoredObject.of(name, copyBytes(value)) : undefined;
+      const wanted = isSelected && change ? copyBytes(value) : undefined;
+      const { now: object, isOpaque } = presentObject(name, wanted);
       present.set(name, {
         createRevision,
         modRevision,
@@ -59,6 +60,7 @@ async function presentKeys(
         hasEarlierValue,
         isSelected,
         object,
+        isOpaque,
       });
     }
   });

@@ -8,6 +8,7 @@ import {
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { binaryString } from "../../base/binary-string.ts";
+import { equalBytes } from "../../base/bytes.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { type CallOptions, type Client, RpcError, WATCH_BACKLOG_MAX } from "../../client/index.ts";
 import type { ClusterHistory } from "../history/cluster-history.ts";
@@ -72,7 +73,8 @@ export function isLeaseNotFound(error: unknown): boolean {
 
 /**
  * Gives a key an earlier value together with the lease that it had then, or deletes it. Writes
- * nothing if the key is no longer as `now` says, or if that lease has expired.
+ * nothing if the key is no longer as `now` says, or if that lease has expired. A key that already is
+ * as wanted counts as done, so the request may be sent again after the loss of a member.
  */
 export async function restoreKey(
   caller: Caller,
@@ -89,9 +91,17 @@ export async function restoreKey(
       : { requestPut: { key, value: earlier.value, lease: earlier.lease } },
   ];
   try {
-    const { succeeded, header } = await caller.call(KVService.txn, { compare, success }, options);
-    if (succeeded) onWritten?.(header?.revision ?? 0);
-    return succeeded ? "done" : "changed";
+    const request = { compare, success, failure: [{ requestRange: { key } }] };
+    const response = await caller.call(KVService.txn, request, { ...options, repeatable: true });
+    if (response.succeeded) {
+      onWritten?.(response.header?.revision ?? 0);
+      return "done";
+    }
+    const found = response.responses[0]?.responseRange?.kvs[0];
+    if (found === undefined) return earlier === undefined ? "done" : "changed";
+    if (found.lease !== earlier?.lease || !equalBytes(found.value, earlier.value)) return "changed";
+    onWritten?.(found.modRevision);
+    return "done";
   } catch (error) {
     if (isLeaseNotFound(error)) return "leaseExpired";
     throw error;

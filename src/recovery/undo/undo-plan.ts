@@ -27,6 +27,8 @@ export interface PresentKey {
   readonly isSelected: boolean;
   /** Set if it is an object of Kubernetes. */
   readonly object?: StoredObject | undefined;
+  /** Whether it is an object that cannot be decoded. */
+  readonly isOpaque?: boolean;
 }
 
 /** Keys are binary strings. */
@@ -61,6 +63,10 @@ export interface Step {
   readonly reason: string | undefined;
   /** The present object, if the key has one. */
   readonly now?: StoredObject | undefined;
+  /** Whether the key has an object now that cannot be decoded, such as an encrypted one. */
+  readonly isOpaque?: boolean;
+  /** The field manager of the write to revert, and whether that was a controller's reaction to a delete. */
+  readonly mistake?: { readonly manager: string | undefined; readonly isCascade: boolean };
   /** Whether a controller maintains the object, and may replace it. */
   readonly isDerived?: boolean;
   /** Whether the key is deleted before it is written, so that its watchers see two objects. */
@@ -101,37 +107,41 @@ function stepOf(
   const dropsLease = isExpired && dropsExpiredLeases;
   const before = change.before && dropsLease ? { ...change.before, lease: 0n } : change.before;
   const lacksLease = isExpired && !dropsLease;
-  const decideFor = isDeletedOnly ? decideDeleted : decide;
-  // Outside of --deleted, a termination after the mistake may be intended.
-  const isRevived =
-    isEnding(name, change, now) &&
-    (isDeletedOnly || (now?.modRevision ?? 0) <= facts.changes.untilRevision);
-  const decision = isRevived
+  const decision = isRevived(isDeletedOnly, facts, name, change, now)
     ? TERMINATING
-    : decideFor({ ...change, before }, now, facts, lacksLease);
+    : (isDeletedOnly ? decideDeleted : decide)({ ...change, before }, now, facts, lacksLease);
   if (decision === undefined) return undefined;
-  // Creating such a key blocks the lock, and deleting one gives it a second holder.
-  const lockLease = now === undefined ? lease : before === undefined ? now.lease : 0n;
-  const isLock = isLockKey(bytesOf(name), lockLease) && !includesLocks;
-  const staysDeleted = now === undefined && decision.action === "keep" && !lacksLease && !isLock;
-  const { revision: firstRevision = 0 } = change.first ?? {};
-  const isMistake = !isDeletedOnly && firstRevision <= facts.changes.untilRevision;
-  // A key that was created anew after the mistake has nothing of it.
-  const hasLasted = now !== undefined && now.createRevision <= facts.changes.untilRevision;
-  const mistakeRevision = isMistake && hasLasted ? firstRevision : 0;
-  const modRevision = now?.modRevision ?? 0;
+  const isLock = !includesLocks && isLockKey(bytesOf(name), lockLease(change, now));
   const step = {
     name,
     before,
-    modRevision,
-    staysDeleted,
-    mistakeRevision,
+    modRevision: now?.modRevision ?? 0,
+    staysDeleted: now === undefined && decision.action === "keep" && !lacksLease && !isLock,
+    mistakeRevision: isDeletedOnly ? 0 : mistakeRevisionOf(facts, change, now),
     now: now?.object,
+    isOpaque: now?.isOpaque ?? false,
     ...decision,
   };
-  if (step.action === "keep" && mistakeRevision > 0)
+  if (step.action === "keep" && step.mistakeRevision > 0)
     return withoutMistake(step, change, until === undefined);
   return isWrite(step) && isLock ? { ...step, action: "skip", reason: LOCK } : step;
+}
+
+/** Creating the key of a lock blocks the lock, and deleting it gives the lock a second holder. */
+function lockLease(change: KeyChange, now: PresentKey | undefined): bigint {
+  if (now === undefined) return leaseToRestore(change, now);
+  return change.before === undefined ? now.lease : 0n;
+}
+
+function mistakeRevisionOf(
+  { changes: { untilRevision } }: UndoFacts,
+  { first }: KeyChange,
+  now: PresentKey | undefined,
+): number {
+  const { revision = 0 } = first ?? {};
+  // A key that was created anew after the mistake has nothing of it.
+  const hasLasted = now !== undefined && now.createRevision <= untilRevision;
+  return hasLasted && revision <= untilRevision ? revision : 0;
 }
 
 /**
@@ -161,7 +171,15 @@ function withoutMistake(
 const TERMINATING = { action: "restore", reason: "it is terminating" } as const;
 
 /** An object that is still terminating counts as deleted. */
-function isEnding(name: string, { before }: KeyChange, now: PresentKey | undefined): boolean {
+function isRevived(
+  isDeletedOnly: boolean,
+  { changes }: UndoFacts,
+  name: string,
+  { before }: KeyChange,
+  now: PresentKey | undefined,
+): boolean {
+  // Outside of --deleted, a termination after the mistake may be intended.
+  if (!isDeletedOnly && (now?.modRevision ?? 0) > changes.untilRevision) return false;
   const earlier = now?.object?.isTerminating ? StoredObject.of(name, before?.value) : undefined;
   return earlier?.isTerminating === false && earlier.metadata.uid === now?.object?.metadata.uid;
 }

@@ -21,14 +21,24 @@ function restoring(name: string, action: Step["action"] = "restore"): Step {
   };
 }
 
-async function written(steps: readonly Step[], respond: (name: string) => boolean) {
+async function written(
+  steps: readonly Step[],
+  respond: (name: string) => boolean,
+  found: object[] = [],
+  signal?: AbortSignal,
+) {
   const names: string[] = [];
   const call = async (_: unknown, { compare: [guard] }: TxnRequest) => {
     names.push(binaryString(guard?.key ?? new Uint8Array()));
-    return { succeeded: respond(names.at(-1) ?? "") };
+    return {
+      succeeded: respond(names.at(-1) ?? ""),
+      header: { revision: names.length },
+      responses: [{ responseRange: { kvs: found } }],
+    };
   };
-  const results = await writePlan({ call } as Pick<Client, "call">, steps, () => ({}));
-  return { names, results };
+  const client = { call } as Pick<Client, "call">;
+  const { steps: results, failure } = await writePlan(client, steps, () => ({}), signal);
+  return { names, results, failure };
 }
 
 test("only the plan's writes are sent, in their rounds, and a replaced key twice", async () => {
@@ -55,4 +65,26 @@ test("a key that cannot be written does not stop the others", async () => {
     "skip: its lease has expired",
     "restore: undefined",
   ]);
+});
+
+test.each([
+  { value: 1, lease: 5n, result: { action: "restore", revisions: [9] } },
+  { value: 2, lease: 5n, result: { action: "keep", revisions: [] } },
+  { value: 1, lease: 6n, result: { action: "keep", revisions: [] } },
+])("a key that has got $value with lease $lease meanwhile is a $result.action", async (sample) => {
+  const found = { value: Uint8Array.of(sample.value), lease: sample.lease, modRevision: 9 };
+  const { results } = await written([restoring("/a")], () => false, [found]);
+  expect(results).toMatchObject([sample.result]);
+});
+
+test.each(["an error", "a signal"])("after %s, the written revisions are known", async (end) => {
+  const [stop, cause] = [new AbortController(), new Error(end)];
+  const steps = ["/a", "/b", "/c"].map((name, round) => ({ ...restoring(name), round }));
+  const respond = (name: string): boolean => {
+    if (name === "/b") throw cause;
+    if (end === "a signal") stop.abort(cause);
+    return true;
+  };
+  const { results, failure } = await written(steps, respond, [], stop.signal);
+  expect([results.flatMap((step) => step.revisions ?? []), failure]).toEqual([[1], { cause }]);
 });

@@ -15,50 +15,57 @@ export const CHANGED = "changed just now";
 /** Writes in flight. */
 const WRITERS = 16;
 
-/**
- * Returns the steps as they have turned out, in the same order. One that could not be written has
- * another action.
- */
+export interface Written {
+  /** As they have turned out, in the plan's order. A step that could not be written has another action. */
+  readonly steps: readonly Step[];
+  /** What has ended the writing early. The steps without revisions may then be unwritten. */
+  readonly failure: { readonly cause: unknown } | undefined;
+}
+
+/** @param signal ends the writing after the writes in flight, with its reason as the failure */
 export async function writePlan(
   client: Pick<Client, "call">,
-  steps: readonly Step[],
+  plan: readonly Step[],
   options: () => CallOptions,
-): Promise<Step[]> {
-  const results = [...steps];
-  const writes = [...steps.entries()].filter(([, step]) => isWrite(step));
+  signal?: AbortSignal,
+): Promise<Written> {
+  const steps = [...plan];
+  let failure: Written["failure"];
+  const writer = async (queue: Iterable<[number, Step]>): Promise<void> => {
+    for (const [at, step] of queue) {
+      if (signal?.aborted) failure ??= { cause: signal.reason };
+      if (failure !== undefined) return;
+      const revisions: number[] = [];
+      const result = await writeStep(client, step, options(), revisions).catch((cause: unknown) => {
+        failure ??= { cause };
+        return step;
+      });
+      steps[at] = { ...result, revisions };
+    }
+  };
+  const writes = [...plan.entries()].filter(([, step]) => isWrite(step));
   const rounds = Map.groupBy(writes, ([, { round = 0 }]) => round);
   for (const [, round] of [...rounds].sort(([a], [b]) => a - b)) {
     const queue = round.values();
-    let hasFailed = false;
-    const writer = async (): Promise<void> => {
-      for (const [at, step] of queue) {
-        if (hasFailed) return;
-        results[at] = await writeStep(client, step, options());
-      }
-    };
-    await Promise.all(Array.from({ length: WRITERS }, writer)).catch((error: unknown) => {
-      hasFailed = true;
-      throw error;
-    });
+    await Promise.all(Array.from({ length: WRITERS }, () => writer(queue)));
   }
-  return results;
+  return { steps, failure };
 }
 
+/** @param revisions receives those of its writes */
 async function writeStep(
   client: Pick<Client, "call">,
   step: Step,
   options: CallOptions,
+  revisions: number[],
 ): Promise<Step> {
   try {
-    const [key, revisions] = [bytesOf(step.name), [] as number[]];
     const write = (now: Step | undefined, value: Step["before"]) =>
-      restoreKey(client, key, now, value, options, (revision) => revisions.push(revision));
+      restoreKey(client, bytesOf(step.name), now, value, options, (at) => revisions.push(at));
     let outcome = await write(step, step.isReplaced ? undefined : step.before);
     if (step.isReplaced && outcome === "done") outcome = await write(undefined, step.before);
-    if (outcome === "changed") return { ...step, revisions, action: "keep", reason: CHANGED };
-    return outcome === "done"
-      ? { ...step, revisions }
-      : { ...step, action: "skip", reason: LEASE_EXPIRED };
+    if (outcome === "changed") return { ...step, action: "keep", reason: CHANGED };
+    return outcome === "done" ? step : { ...step, action: "skip", reason: LEASE_EXPIRED };
   } catch (error) {
     // A lease may have keys outside the prefix; that must not stop the other writes.
     if (!step.before?.lease || !isRpcError(error, rpcErrors.permissionDenied)) throw error;

@@ -2,7 +2,7 @@
 //
 // A small Kubernetes cluster, and what people do to it by mistake.
 
-/** Without a kubelet, a rolling update would never finish. */
+/** A rolling update would leave pods of both versions for a while. */
 function deployment(name: string, image: string, replicas: number): string {
   return `{apiVersion: apps/v1, kind: Deployment, metadata: {name: ${name}}, spec: {replicas: ${replicas},
     strategy: {type: Recreate}, selector: {matchLabels: {app: ${name}}},
@@ -49,8 +49,13 @@ kubectl -n shop expose deployment web --port=80 --type=NodePort
 ${kubectl("-n payments apply --server-side", deployment("pay", "pay:prod", 2), object("Secret", "token"), object("Widget", "w"))}
 helm -n apps install site ./chart`;
 
-/** Each with the text that `changes` must have for it. */
-export const MISTAKES: readonly { readonly command: string; readonly what: RegExp }[] = [
+export interface Mistake {
+  readonly command: string;
+  /** The text that `changes` must have for it. */
+  readonly what: RegExp;
+}
+
+export const MISTAKES: readonly Mistake[] = [
   { command: "kubectl -n shop delete deployment web", what: /^deleted Deployment web/ },
   {
     command: "kubectl -n shop set image deployment/web c=web:bad",

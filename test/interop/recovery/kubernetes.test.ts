@@ -15,7 +15,7 @@ import { orLeftOut } from "../../support/harness/left-out.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { RecordedCluster } from "../backup/recorded-cluster.ts";
 import { ETCD } from "../observer/observed-cluster.ts";
-import { chartFiles, MISTAKES, SETUP, STILL_WORKS } from "./kubernetes-mistakes.ts";
+import { chartFiles, MISTAKES, type Mistake, SETUP, STILL_WORKS } from "./kubernetes-mistakes.ts";
 
 const POLL = { interval: 500, timeout: 60_000 };
 /** The number of mistakes that precede the restore. */
@@ -63,6 +63,21 @@ function background(command: string, words: readonly string[], env: NodeJS.Proce
   return stop;
 }
 
+/** Reports each new pod as ready, as a kubelet would, so that the endpoint controllers write too. */
+async function startPods(server: KubeApiserver): Promise<void> {
+  let count = 0;
+  for await (const { type, object } of server.watch("/api/v1/pods?watch=1&resourceVersion=0")) {
+    if (type !== "ADDED") continue;
+    const { name, namespace } = (object as unknown as ApiObject).metadata;
+    const ip = `10.1.0.${(count++ % 250) + 1}`;
+    const conditions = [{ type: "Ready", status: "True" }];
+    const status = { phase: "Running", podIP: ip, podIPs: [{ ip }], conditions };
+    const path = `/api/v1/namespaces/${namespace}/pods/${name}/status?fieldManager=kubelet`;
+    // A pod may be gone already.
+    await server.succeeds("PUT", path, { metadata: { name }, status }, POLL.timeout);
+  }
+}
+
 /** An API server on etcd with its controllers, and a shell that reaches both. */
 async function startKubernetes(hasArchive: boolean) {
   const recorded = await RecordedCluster.create([ETCD]);
@@ -84,6 +99,8 @@ async function startKubernetes(hasArchive: boolean) {
     const server = await KubeApiserver.start(recorded.cluster.endpoints, cwd, flags);
     onTestFinished(() => server.stop());
     writeFileSync(env.KUBECONFIG, server.kubeconfig, { mode: 0o600 });
+    // Stopping the API server resets the watch.
+    startPods(server).catch(() => {});
     const own = ["--secure-port=0", `--flex-volume-plugin-dir=${tempDir()}`];
     const stopControllers = background(
       "kube-controller-manager",
@@ -132,18 +149,52 @@ async function served(sh: (script: string) => Promise<string>) {
   return { ...Object.fromEntries(objects), images: JSON.stringify(pods).match(/"image":"[^"]*"/g) };
 }
 
-test.runIf(orLeftOut(hasPrograms, "the programs of Kubernetes are missing")).each([
+type Kubernetes = Awaited<ReturnType<typeof startKubernetes>>;
+
+async function untilReady({ sh }: Kubernetes) {
+  await expect.poll(async () => (await served(sh)).images, POLL).toHaveLength(5);
+  await sh("kubectl wait -A pods --all --for=condition=Ready");
+  return served(sh);
+}
+
+/** Finds the mistake as the newest line. If the undo is uncertain of it, this runs the command for that line. */
+async function revert({ sh }: Kubernetes, { command, what }: Mistake, from: string) {
+  // The operator's first writes are listed too, until they prove to be frequent.
+  const newest = JSON.parse(
+    await sh(`etcdx changes -w json ${from} >list; grep -v pulse list | grep -m1 by.:`),
+  );
+  expect.soft(newest.what, command).toMatch(what);
+  await sh(`etcdx undo --change ${newest.change} --yes ${from} 2>error && exit
+    listed=$(sed -nE 's/^  (as listed|all of them): //p' error | head -1)
+    [ -n "$listed" ] || { cat error >&2; exit 1; }
+    eval "$listed --yes"`);
+}
+
+const withPrograms = test.runIf(orLeftOut(hasPrograms, "the programs of Kubernetes are missing"));
+
+withPrograms("an apply and an upgrade are found and reverted", { tags: ["thorough"] }, async () => {
+  const kubernetes = await startKubernetes(false);
+  const before = await untilReady(kubernetes);
+  for (const mistake of MISTAKES.filter(({ command }) => / (apply|upgrade) /.test(command))) {
+    await kubernetes.sh(mistake.command);
+    await revert(kubernetes, mistake, "");
+    await expect.poll(() => served(kubernetes.sh), POLL).toEqual(before);
+  }
+});
+
+withPrograms.each([
   { name: "the cluster's history", hasArchive: false },
   { name: "an archive, with encrypted Secrets and a restore", hasArchive: true },
 ])(
   "each mistake is found in $name, and reverted",
   { timeout: 1_800_000 },
   async ({ hasArchive }) => {
-    const { recorded, sh, restore } = await startKubernetes(hasArchive);
+    const kubernetes = await startKubernetes(hasArchive);
+    const { recorded, sh, restore } = kubernetes;
     const from = hasArchive ? `--from ${recorded.dataDir}` : "";
-    await expect.poll(async () => (await served(sh)).images, POLL).toHaveLength(5);
-    const before = await served(sh);
-    for (const [at, { command, what }] of MISTAKES.entries()) {
+    const before = await untilReady(kubernetes);
+    for (const [at, mistake] of MISTAKES.entries()) {
+      const { command } = mistake;
       if (hasArchive && at === BEFORE_RESTORE) await restore();
       await sh(command);
       expect(await served(sh).catch(() => undefined), command).not.toEqual(before);
@@ -151,12 +202,7 @@ test.runIf(orLeftOut(hasPrograms, "the programs of Kubernetes are missing")).eac
         await recorded.restorable();
         await recorded.compact();
       }
-      // The operator's first writes are listed too, until they prove to be frequent.
-      const newest = JSON.parse(
-        await sh(`etcdx changes -w json ${from} >list; grep -v pulse list | grep -m1 by.:`),
-      );
-      expect.soft(newest.what, command).toMatch(what);
-      await sh(`etcdx undo --change ${newest.change} --yes ${from}`);
+      await revert(kubernetes, mistake, from);
       await expect.poll(() => served(sh), { ...POLL, message: command }).toEqual(before);
     }
     await sh(STILL_WORKS);

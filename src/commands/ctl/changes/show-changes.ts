@@ -4,27 +4,25 @@ import { binaryString, bytesOf } from "../../../base/binary-string.ts";
 import { encodeText } from "../../../base/byte-text.ts";
 import { counted } from "../../../base/counted.ts";
 import type { KeyRange } from "../../../base/key-range.ts";
-import { localTime } from "../../../base/local-time.ts";
 import { OperatingError } from "../../../base/operating-error.ts";
 import { printable } from "../../../base/terminal-text.ts";
 import type { Call } from "../../../cli/command.ts";
 import { openSession, type Session } from "../../../cli/connect.ts";
 import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { periodEnd, periodStart } from "../../../cli/flags/recovery-flags.ts";
+import { alignedRows, timeText } from "../../../cli/keys/change-rows.ts";
 import { archivedWrites, readableRange, withWrites } from "../../../cli/keys/open-writes.ts";
 import { Records } from "../../../cli/keys/records.ts";
 import { commandFor } from "../../../cli/keys/undo-query.ts";
 import { differenceText } from "../../../cli/values/difference-text.ts";
 import { type Change, parseChangeId, verbOf } from "../../../recovery/changes/change.ts";
-import { findChange } from "../../../recovery/changes/find-change.ts";
+import { findChanges } from "../../../recovery/changes/find-change.ts";
 import { type ChangeList, listChanges } from "../../../recovery/changes/list-changes.ts";
-import type { WriteSources } from "../../../recovery/changes/read-writes.ts";
+import { type WriteSources, writesIn } from "../../../recovery/changes/read-writes.ts";
 import { whatOf, whereOf } from "../../../recovery/changes/summary.ts";
 
 const FILTERS = ["since", "until", "namespace", "by", "all", "limit"];
 const TITLES = ["CHANGE", "TIME", "BY", "WHERE", "WHAT"];
-/** Longer cells do not widen their column. */
-const COLUMN_MAX = 28;
 
 /** `changes`: the changes of a period, newest first, or the objects and differences of one. */
 export async function showChanges(call: Call): Promise<number> {
@@ -42,7 +40,8 @@ export async function showChanges(call: Call): Promise<number> {
   const show = async (sources: WriteSources): Promise<void> => {
     const range = await readableRange(sources, values.text("prefix"));
     if (id === undefined) await showList(call, session, records, sources, range);
-    else showOne(call, session, records, await findChange(sources, range, id));
+    else
+      showOne(call, session, records, (await findChanges(writesIn(sources, range), [id])).named[0]);
   };
   try {
     await (values.bool("archive-only")
@@ -67,31 +66,23 @@ async function showList(
   const until = periodEnd(values.text("until"), since, "since") ?? { kind: "latest" };
   const listsAll = values.bool("all") || values.changed("by");
   const isWanted = filterOf(call);
-  const list = await listChanges(sources, { range, since, until, listsAll, isWanted });
+  const list = await listChanges(writesIn(sources, range), { since, until, listsAll, isWanted });
   const limit = values.counter("limit") || Infinity;
   const lines = list.lines.slice(0, limit);
   const rows = lines.map((line) =>
     "text" in line ? ["--", timeText(line.unixMs, true), line.text] : cellsOf(line),
   );
-  const widths = TITLES.map((_, at) =>
-    [TITLES, ...rows].reduce(
-      (most, row) =>
-        Math.max(most, Math.min(at < row.length - 1 ? (row[at]?.length ?? 0) : 0, COLUMN_MAX)),
-      0,
-    ),
-  );
-  const text = (row: readonly string[]): string =>
-    `${row.map((cell, at) => (at < row.length - 1 ? cell.padEnd(widths[at] ?? 0) : cell)).join("  ")}\n`;
-  records.tell([lines.length > 0 ? text(TITLES) : "No changes.\n"]);
+  const [titles = "", ...texts] = alignedRows([TITLES, ...rows]);
+  records.tell([lines.length > 0 ? titles : "No changes.\n"]);
   for (const [at, line] of lines.entries())
     records.write(
       () => ("text" in line ? { break: line.text, time: isoTime(line.unixMs) } : membersOf(line)),
-      () => [text(rows[at] ?? [])],
+      () => [texts[at] ?? ""],
     );
   records.tell([hiddenText(list, list.lines.length - lines.length)]);
   if (lines.length > 0) records.tell([`To revert: ${undoCommand(call, session, "CHANGE")}\n`]);
   if (list.beginsAfter === undefined) return;
-  const begin = `the history begins after revision ${list.beginsAfter}${sources.listed ? "" : "; --from reads an archive"}`;
+  const begin = `the history begins after revision ${list.beginsAfter}; ${sources.listed ? "--no-backups reads only the cluster, which may have more" : "--from reads an archive"}`;
   if (values.changed("since")) reporter.reportIncomplete(begin);
   else records.tell([`Earlier changes are unknown: ${begin}.\n`]);
 }
@@ -111,19 +102,21 @@ function filterOf({ values }: Call): (change: Change) => boolean {
   const [namespaces, authors] = [values.list("namespace"), values.list("by")];
   const prefix = binaryString(encodeText(values.text("prefix")));
   const keepsRoutine = values.bool("all");
-  return ({ places, author, effects, isOfKubernetes, isRoutine }) =>
+  return ({ places, by, effects, isOfKubernetes, isRoutine }) =>
     (keepsRoutine || !isRoutine) &&
     (namespaces.length === 0 || (isOfKubernetes && namespaces.some((name) => places.has(name)))) &&
     (authors.length === 0 ||
-      authors.some((name) => author.replace(/^\(/, "").startsWith(name.replace(/^\(/, "")))) &&
+      authors.some((name) => by.replace(/^\(/, "").startsWith(name.replace(/^\(/, "")))) &&
     (prefix === "" || [...effects.keys()].some((name) => name.startsWith(prefix)));
 }
 
 function hiddenText({ routine, programs, dropped }: ChangeList, older: number): string {
   const parts = [
     older + dropped > 0 && `${counted(older + dropped, "older change")} (--limit)`,
-    ...[...programs].map(
-      ([author, count]) => `${counted(count, "change")} by ${printable(author)} (--by)`,
+    ...[...programs].map(([author, count]) =>
+      author === ""
+        ? `${counted(count, "earlier change")} of keys that are written often (--all)`
+        : `${counted(count, "change")} by ${printable(author)} (--by)`,
     ),
     routine > 0 && `${counted(routine, "routine write")} (--all)`,
   ].filter((part) => part !== false);
@@ -163,19 +156,19 @@ function undoCommand(call: Call, session: Session, id: string): string {
 }
 
 function cellsOf(change: Change): string[] {
-  const { id, unixMs, isTimeExact, author } = change;
-  return [id, timeText(unixMs, isTimeExact), author || "-", whereOf(change), whatOf(change)].map(
+  const { id, unixMs, isTimeExact, by } = change;
+  return [id, timeText(unixMs, isTimeExact), by || "-", whereOf(change), whatOf(change)].map(
     printable,
   );
 }
 
 function membersOf(change: Change) {
-  const { id, first, last, unixMs, isTimeExact, author, effects } = change;
+  const { id, first, last, unixMs, isTimeExact, by, effects } = change;
   return {
     change: id,
     time: isoTime(unixMs),
     time_is_estimated: unixMs > 0 && !isTimeExact ? true : undefined,
-    by: author || undefined,
+    by: by || undefined,
     where: whereOf(change),
     what: whatOf(change),
     first_revision: first,
@@ -185,10 +178,3 @@ function membersOf(change: Change) {
 }
 
 const isoTime = (unixMs: number) => (unixMs === 0 ? undefined : new Date(unixMs).toISOString());
-
-/** With its day, unless that is today. */
-function timeText(unixMs: number, isExact: boolean): string {
-  if (unixMs === 0) return "-";
-  const [day, time] = localTime(unixMs).split("T");
-  return `${isExact ? "" : "~"}${localTime(Date.now()).startsWith(`${day}`) ? time : `${day} ${time}`}`;
-}

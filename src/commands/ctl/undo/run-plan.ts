@@ -1,26 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What every undo of many keys does with its plan: show it, ask, write it, and check the result.
+// What every undo of many keys does with its plan: show it, ask, and print the result.
 
 import { KVService } from "../../../api/gen/etcdserverpb.ts";
 import { bytesOf } from "../../../base/binary-string.ts";
 import { counted } from "../../../base/counted.ts";
-import { escapeForTerminal } from "../../../base/terminal-text.ts";
 import type { Call } from "../../../cli/command.ts";
 import type { Session } from "../../../cli/connect.ts";
 import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import type { Records } from "../../../cli/keys/records.ts";
 import { commandFor } from "../../../cli/keys/undo-query.ts";
 import { isConfirmed } from "../../../cli/terminal/confirmation.ts";
+import { catchStopSignals } from "../../../cli/terminal/stop-signals.ts";
 import { differenceText, showsDifferences } from "../../../cli/values/difference-text.ts";
-import { revisionsText } from "../../../recovery/changes/find-change.ts";
-import { allocate } from "../../../recovery/undo/allocate.ts";
-import { planObjects } from "../../../recovery/undo/plan-objects.ts";
-import { readBack } from "../../../recovery/undo/read-back.ts";
-import { readRelatedObjects } from "../../../recovery/undo/read-related-objects.ts";
+import { revisionsText } from "../../../recovery/changes/change.ts";
+import { applyUndo, type UndoPlan } from "../../../recovery/revert/index.ts";
 import { isWrite, LOCK, type Step } from "../../../recovery/undo/undo-plan.ts";
 import { type Cluster, callOptions } from "../../../recovery/undo/undo-request.ts";
-import { LEASE_DENIED, writePlan } from "../../../recovery/undo/write-plan.ts";
+import { LEASE_DENIED, type Written } from "../../../recovery/undo/write-plan.ts";
 import { keepsMistake } from "./undo-advice.ts";
 
 /** The preview has the changed lines of this many keys, and of each at most this many. */
@@ -31,34 +28,6 @@ export interface PlanRun {
   readonly session: Session;
   readonly cluster: Cluster;
   readonly records: Records;
-  /** The lines that end the preview. */
-  summary(steps: readonly Step[]): readonly string[];
-  doubts(steps: readonly Step[]): readonly string[];
-}
-
-/** Returns the steps as they have turned out. */
-export async function runPlan(run: PlanRun, given: readonly Step[]): Promise<readonly Step[]> {
-  const { call, cluster, records } = run;
-  const { values, reporter } = call;
-  const related = await readRelatedObjects(cluster, given);
-  let steps = planObjects(given, related, Date.now());
-  await preview(run, steps);
-  const doubts = [...run.doubts(steps), ...related.doubts];
-  if (doubts.length > 0 && !values.bool("force")) writeRecords(records, steps, true);
-  records.flush();
-  reporter.refuseUnlessForced(...doubts);
-  const count = steps.filter(isWrite).length;
-  if (!values.bool("dry-run") && count > 0) {
-    confirm(run, count);
-    steps = await write(run, steps);
-  }
-  writeRecords(records, steps, values.bool("dry-run"));
-  for (const { omission } of steps) if (omission !== undefined) reporter.reportIncomplete(omission);
-  if (steps.some(({ reason }) => reason === LEASE_DENIED))
-    reporter.reportIncomplete(
-      "some keys with leases were skipped: permission denied; repeat this as root",
-    );
-  return steps;
 }
 
 /** Such as `2 to restore, 0 to delete, 1 to keep, 0 to skip`. */
@@ -78,7 +47,23 @@ function lineOf({ name, action, reason }: Step) {
   return [`${action} `.padEnd(8), bytesOf(name), reason === undefined ? "\n" : ` (${reason})\n`];
 }
 
-async function preview({ call, cluster, records, summary }: PlanRun, steps: readonly Step[]) {
+/** @param summary the lines that end the preview */
+export async function showPlan(run: PlanRun, plan: UndoPlan, summary: readonly string[]) {
+  const { records } = run;
+  const { steps } = plan;
+  await showSteps(run, steps);
+  for (const step of steps)
+    if (step.action === "exclude" && step.reason !== undefined) records.tell(lineOf(step));
+  const omissions = steps.flatMap((step) => (step.action !== "conflict" && step.omission) || []);
+  records.tell([...omissions, ...plan.relapses, ...plan.notes].map((text) => `Note: ${text}\n`));
+  records.tell(summary.map((line) => `${line}\n`));
+  if (steps.some(({ reason }) => reason === LOCK))
+    records.tell([
+      "Keys that end in their lease's ID are locks; --include-locks undoes them too.\n",
+    ]);
+}
+
+async function showSteps({ call, cluster, records }: PlanRun, steps: readonly Step[]) {
   const writes = showsDifferences(call)
     ? steps.filter((step) => isWrite(step) && !step.isDerived)
     : [];
@@ -86,64 +71,82 @@ async function preview({ call, cluster, records, summary }: PlanRun, steps: read
   for (const step of steps.filter(({ action }) => action !== "exclude")) {
     records.tell(lineOf(step));
     if (!shown.has(step)) continue;
-    const [key, after] = [
-      bytesOf(step.name),
-      step.action === "delete" ? undefined : step.before?.value,
-    ];
-    const { kvs } = await cluster.client.call(
-      KVService.range,
-      { key },
-      { ...callOptions(cluster), repeatable: true },
-    );
-    const before = kvs[0]?.value;
+    const key = bytesOf(step.name);
+    const options = { ...callOptions(cluster), repeatable: true };
+    const before = (await cluster.client.call(KVService.range, { key }, options)).kvs[0]?.value;
+    const after = step.action === "delete" ? undefined : step.before?.value;
     const linesMax = before && after ? SHOWN.changedLines : SHOWN.wholeValueLines;
     records.tell([differenceText(call, { key, before, after }, linesMax)]);
   }
   if (shown.size < writes.length)
     records.tell([`Values are shown for the first ${SHOWN.keys} keys; diff --values shows all.\n`]);
-  for (const step of steps)
-    if (step.action === "exclude" && step.reason !== undefined) records.tell(lineOf(step));
-  for (const { action, omission } of steps)
-    if (omission !== undefined && action !== "conflict") records.tell([`Note: ${omission}\n`]);
-  records.tell(summary(steps).map((line) => `${line}\n`));
-  if (steps.some(({ reason }) => reason === LOCK))
-    records.tell([
-      "Keys that end in their lease's ID are locks; --include-locks undoes them too.\n",
-    ]);
 }
 
-function confirm({ call: { values, terminal }, session }: PlanRun, count: number): void {
-  if (values.bool("yes")) return;
+/** @param doubts those of the command line, which precede the plan's */
+export function refuseUnlessForced(run: PlanRun, plan: UndoPlan, doubts: readonly string[]): void {
+  const { call, records } = run;
+  const all = [...doubts, ...plan.doubts];
+  if (all.length > 0 && !call.values.bool("force")) writeRecords(records, plan.steps, true);
+  records.flush();
+  call.reporter.refuseUnlessForced(...all);
+}
+
+/** The question before the writes, such as `Write 3 keys?`. */
+export function questionOf({ steps }: UndoPlan): string {
+  return `Write ${counted(steps.filter(isWrite).length, "key")}?`;
+}
+
+/** @throws {CommandFailure} unless the user agrees, or nothing will be written */
+export function confirm({ call: { values, terminal }, session }: PlanRun, plan: UndoPlan): void {
+  if (values.bool("yes") || values.bool("dry-run") || !plan.steps.some(isWrite)) return;
   if (!terminal.inIsTerminal())
     throw new CommandFailure(ExitCode.error, "not changed: without a terminal, confirm with --yes");
-  if (!isConfirmed(terminal, session.context, `Write ${counted(count, "key")}?`))
+  if (!isConfirmed(terminal, session.context, questionOf(plan)))
     throw new CommandFailure(ExitCode.error, "not changed");
 }
 
-async function write(run: PlanRun, steps: readonly Step[]): Promise<Step[]> {
-  const { call, cluster, records } = run;
-  const results = await writePlan(cluster.client, steps, () => callOptions(cluster)).catch(
-    (error: unknown) => {
-      call.terminal.error("Some keys may have been written; repeat the command to finish.\n");
-      throw error;
-    },
-  );
-  for (const [at, step] of results.entries())
-    if (step.action !== steps[at]?.action) records.tell(lineOf(step));
-  records.tell([`Done: ${totals(results, ["restored", "deleted", "kept", "skipped"])}\n`]);
-  const revisions = revisionsText(results.flatMap((step) => step.revisions ?? []));
-  if (revisions !== "")
-    records.tell([`To take this back: ${commandFor(run, `undo --revisions ${revisions}`, [])}\n`]);
+/** Writes a confirmed plan, unless this is a preview. Returns the steps as they have turned out. */
+export async function runPlan(run: PlanRun, plan: UndoPlan): Promise<readonly Step[]> {
+  const { values, reporter } = run.call;
+  const isDryRun = values.bool("dry-run");
+  const { steps, omissions } =
+    isDryRun || !plan.steps.some(isWrite) ? { ...plan, omissions: [] } : await write(run, plan);
+  writeRecords(run.records, steps, isDryRun);
+  for (const text of [...omissions, ...plan.relapses, ...steps.flatMap((it) => it.omission ?? [])])
+    reporter.reportIncomplete(text);
+  if (steps.some(({ reason }) => reason === LEASE_DENIED))
+    reporter.reportIncomplete(
+      "some keys with leases were skipped: permission denied; repeat this as root",
+    );
+  return steps;
+}
+
+async function write(run: PlanRun, plan: UndoPlan) {
+  const stop = catchStopSignals("SIGHUP");
+  try {
+    return await applyUndo(run.cluster, plan, stop.signal, (written) => {
+      stop.release();
+      showWritten(run, plan, written);
+    });
+  } catch (error) {
+    throw error === stop.signal.reason ? new CommandFailure(ExitCode.error, "interrupted") : error;
+  }
+}
+
+function showWritten(run: PlanRun, plan: UndoPlan, { steps, failure }: Written): void {
+  const { call, records } = run;
+  const revisions = revisionsText(steps.flatMap((step) => step.revisions ?? []));
+  const command = commandFor(run, `undo --revisions ${revisions}`, []);
+  const rollback = revisions === "" ? "" : `To take this back: ${command}\n`;
+  if (failure !== undefined) {
+    const text = "Some keys may have been written; repeat the command to finish.\n";
+    call.terminal.error(text + rollback);
+    return;
+  }
+  for (const [at, step] of steps.entries())
+    if (step.action !== plan.steps[at]?.action) records.tell(lineOf(step));
+  records.tell([`Done: ${totals(steps, ["restored", "deleted", "kept", "skipped"])}\n`, rollback]);
   records.flush();
-  if (!(await allocate(cluster, results)))
-    call.reporter.reportIncomplete(
-      "the ports and addresses of some Services could not be reserved; create no Service for three minutes",
-    );
-  for (const [{ name }, fate] of await readBack(cluster, results))
-    call.reporter.reportIncomplete(
-      `${escapeForTerminal(bytesOf(name))} has not stayed: ${fate}; etcdx changes --all shows by whom`,
-    );
-  return results;
 }
 
 function writeRecords(records: Records, steps: readonly Step[], isDryRun: boolean): void {

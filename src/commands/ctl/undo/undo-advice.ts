@@ -6,9 +6,13 @@ import { bytesOf } from "../../../base/binary-string.ts";
 import { counted } from "../../../base/counted.ts";
 import { escapeForTerminal } from "../../../base/terminal-text.ts";
 import { unusedText } from "../../../cli/flags/selection-flags.ts";
-import { relatedCommand, type UndoQuery, undoCommand } from "../../../cli/keys/undo-query.ts";
+import {
+  relatedCommand,
+  revertKeyCommand,
+  type UndoQuery,
+  undoCommand,
+} from "../../../cli/keys/undo-query.ts";
 import { isEditable, ROUTINE_KEYS } from "../../../kubernetes/object-key.ts";
-import { patternOf } from "../../../recovery/undo/key-pattern.ts";
 import type { PrefixHistory } from "../../../recovery/undo/prefix-history.ts";
 import type { Step } from "../../../recovery/undo/undo-plan.ts";
 
@@ -25,7 +29,6 @@ export function doubtsOf(
   const isGuess = query.target.kind === "time" && query.until === undefined;
   const differs = steps.some(({ action }) => action !== "exclude");
   return [
-    ...history.doubts,
     ...mistyped,
     ...(isGuess && differs ? otherWrites(query, history) : []),
     ...(isGuess ? [] : routineMistake(query, history, steps)),
@@ -127,7 +130,7 @@ function laterDeletes(
   return [
     `this undo does not bring back ${counted(count, "key")} that later revisions have deleted. If those deletes were ` +
       `intended, add --until ${changes.untilRevision}. To bring back every deleted key, run: ` +
-      undoCommand(query, { words: `--deleted --prefix --to ${targetRevision}` }),
+      undoCommand(query, `--deleted --prefix --to ${targetRevision}`),
   ];
 }
 
@@ -137,14 +140,9 @@ function keptMistake(
   { targetRevision, hasGap }: PrefixHistory,
   step: Step,
 ): string {
-  const pattern = patternOf(step.name);
   // An undo cannot span a gap.
   const until = hasGap && step.modRevision > 0 ? step.modRevision : "latest";
-  const command = undoCommand(query, {
-    words: `--prefix --to ${targetRevision} --until ${until}`,
-    selection: [`--match=${pattern}`],
-    ...(pattern === step.name && { prefix: step.name }),
-  });
+  const command = revertKeyCommand(query, step.name, targetRevision, until);
   return (
     `${escapeForTerminal(bytesOf(step.name))} was changed at revision ${step.mistakeRevision}, and is kept because of a later write, ` +
     `so it may still have the mistake. To revert both writes, run: ${command}`

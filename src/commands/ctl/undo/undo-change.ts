@@ -1,39 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { binaryString, bytesOf } from "../../../base/binary-string.ts";
+import { binaryString } from "../../../base/binary-string.ts";
 import { encodeText } from "../../../base/byte-text.ts";
 import { counted } from "../../../base/counted.ts";
-import type { KeyRange } from "../../../base/key-range.ts";
-import { escapeForTerminal, printable } from "../../../base/terminal-text.ts";
+import { printable } from "../../../base/terminal-text.ts";
 import type { Call } from "../../../cli/command.ts";
-import { openSession, type Session } from "../../../cli/connect.ts";
+import { openSession } from "../../../cli/connect.ts";
 import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { selectionOf, unusedText } from "../../../cli/flags/selection-flags.ts";
 import { readableRange, withWrites } from "../../../cli/keys/open-writes.ts";
 import { Records } from "../../../cli/keys/records.ts";
-import { commandFor } from "../../../cli/keys/undo-query.ts";
-import { type Change, parseChangeId, type Revisions } from "../../../recovery/changes/change.ts";
+import { commandFor, leaseSwitches, revertKeyCommand } from "../../../cli/keys/undo-query.ts";
 import {
-  changeOfRevisions,
-  findChange,
+  type Change,
+  parseChangeId,
+  type Revisions,
   revisionsText,
-} from "../../../recovery/changes/find-change.ts";
-import { planChange } from "../../../recovery/changes/plan-change.ts";
-import type { WriteSources } from "../../../recovery/changes/read-writes.ts";
-import { separateActions } from "../../../recovery/changes/separate-actions.ts";
+  spansOf,
+} from "../../../recovery/changes/change.ts";
+import { type Part, revisionsOf } from "../../../recovery/changes/parts.ts";
 import { whatOf } from "../../../recovery/changes/summary.ts";
-import { timelineOfCluster } from "../../../recovery/read/choose-timeline.ts";
-import { otherMeanings } from "../../../recovery/undo/prefix-history.ts";
-import { readKeys } from "../../../recovery/undo/read-back.ts";
-import { olderPairs } from "../../../recovery/undo/read-related-objects.ts";
-import { expiredAmong } from "../../../recovery/undo/read-undo.ts";
-import { isWrite } from "../../../recovery/undo/undo-plan.ts";
-import type { Cluster } from "../../../recovery/undo/undo-request.ts";
+import {
+  type ChangeUndo,
+  type ChangeUndoPlan,
+  prepareChangeUndo,
+  prepareRevisionsUndo,
+} from "../../../recovery/revert/index.ts";
+import { shown } from "../../../recovery/undo/conflict.ts";
+import type { Selection } from "../../../recovery/undo/selection.ts";
 import { CHANGED } from "../../../recovery/undo/write-plan.ts";
-import { runPlan, totals } from "./run-plan.ts";
+import { askForParts, partsTable, uncertaintyText } from "./choose-parts.ts";
+import {
+  confirm,
+  type PlanRun,
+  questionOf,
+  refuseUnlessForced,
+  runPlan,
+  showPlan,
+  totals,
+} from "./run-plan.ts";
 
-/** The parts of a change for which a refusal names a command. */
-const PARTS_MAX = 10;
+interface ChangeRun extends PlanRun {
+  readonly undo: ChangeUndo;
+  readonly prefix: string;
+  readonly selection: Selection;
+}
 
 /**
  * `undo --change` and `undo --revisions`.
@@ -41,151 +52,121 @@ const PARTS_MAX = 10;
  */
 export async function undoChange(call: Call, prefix: string): Promise<number> {
   const { values, reporter } = call;
-  const [id, ...more] = wantedRevisions(call);
+  const wanted = wantedRevisions(call);
   const selection = selectionOf(values, prefix);
-  const rules = rulesOf(call);
+  const start = binaryString(encodeText(prefix));
   const session = await openSession(call);
   const records = await Records.open(call, session.format);
   await withWrites(call, session, async (sources) => {
-    const { cluster } = sources;
-    const range = await readableRange(sources, prefix);
-    const gaps: { text: string; revision: number }[] = [];
-    const quiet = {
-      ...sources,
-      onGap: (text: string, revision: number) => gaps.push({ text, revision }),
+    const undo: ChangeUndo = {
+      sources,
+      range: await readableRange(sources, prefix),
+      isSelected: (name) => name.startsWith(start) && selection.has(name),
+      dropsExpiredLeases: values.bool("drop-expired-leases"),
+      includesLocks: values.bool("include-locks"),
+      revertKeyCommand: (name, revision) =>
+        revertKeyCommand({ call, session, prefix }, name, revision, "latest"),
     };
-    const change = values.changed("change")
-      ? await findChange(quiet, range, id)
-      : await changeOfRevisions(quiet, range, [id, ...more]);
-    const start = binaryString(encodeText(prefix));
-    const isSelected = (name: string): boolean => name.startsWith(start) && selection.has(name);
-    const effects = new Map([...change.effects].filter(([name]) => isSelected(name)));
-    // Helm writes its record last.
-    const nearby = change.nearby.filter((it) => it.revision < change.last && isSelected(it.name));
-    const present = await readKeys(cluster, effects.keys());
-    const leases = new Set([...effects.values()].flatMap(({ before }) => before?.lease || []));
-    const expiredLeases = await expiredAmong(cluster, [...leases]);
-    const doubts = selection.unused.map(
-      ({ flag, text }) => `${unusedText(flag, text, "key of the change")}; correct it, or omit it`,
-    );
-    doubts.push(...(await otherHistories(sources, range, id.first)));
-    if (effects.size === 0)
-      doubts.push(
-        `the change has no key under ${printable(prefix)}, or none that the selection includes`,
-      );
-    const parts = values.changed("change") ? await selectedParts(cluster, change, effects) : [];
-    const mixed = mixedDoubts({ call, session }, change, parts, nearby, prefix);
-    const later = gaps.filter(({ revision }) => revision >= change.first).map(({ text }) => text);
-    const left = change.effects.size - effects.size;
-    const title = values.changed("change")
-      ? `Change ${change.id} (${printable(whatOf(change))})`
-      : "Those revisions";
-    const steps = await runPlan(
-      {
-        call,
-        session,
-        cluster,
-        records,
-        summary: (planned) => [
-          `${title}: ${planned.length === 0 ? "nothing to revert" : totals(planned)}`,
-          ...(left > 0 ? [`The selection leaves out ${counted(left, "changed key")}.`] : []),
-        ],
-        // The plan compares values, but in a gap, an object that it deletes may have been edited.
-        doubts: (planned) => [
-          ...doubts,
-          ...(planned.some(isWrite) ? mixed : []),
-          ...(planned.some(({ action }) => action === "delete") ? later : []),
-        ],
-      },
-      planChange(rules, { effects, present, expiredLeases }),
-    );
-    for (const { name, reason, isDerived } of steps)
+    const run = { call, session, records, cluster: sources.cluster, undo, prefix, selection };
+    const plan = await (values.changed("change") ? confirmChanges : confirmRevisions)(run, wanted);
+    for (const { name, reason, isDerived } of await runPlan(run, plan))
       if (reason === CHANGED && !isDerived)
         reporter.reportIncomplete(
-          `${escapeForTerminal(bytesOf(name))} was written at the same moment; repeat the command`,
+          `${shown(name)} was written at the same moment; repeat the command`,
         );
   }).finally(() => records.flush());
   return ExitCode.success;
 }
 
-function rulesOf({ values }: Call) {
-  return {
-    dropsExpiredLeases: values.bool("drop-expired-leases"),
-    includesLocks: values.bool("include-locks"),
-  };
+async function confirmRevisions(run: ChangeRun, spans: readonly Revisions[]) {
+  const plan = await prepareRevisionsUndo(run.undo, spans);
+  await show(run, plan, "Those revisions");
+  refuseUnlessForced(run, plan, selectionDoubts(run, plan));
+  confirm(run, plan);
+  return plan;
 }
 
-/** The selected keys of each action that the change may consist of. */
-async function selectedParts(
-  cluster: Cluster,
-  change: Change,
-  selected: ReadonlyMap<string, unknown>,
-): Promise<string[][]> {
-  const parts = await separateActions(change, (folder) =>
-    olderPairs(cluster, folder, change.first),
+async function confirmChanges(run: ChangeRun, ids: readonly [Revisions, ...Revisions[]]) {
+  const { values, terminal } = run.call;
+  const plan = await prepareChangeUndo(run.undo, ids);
+  await show(run, plan, titleOf(plan.named));
+  const doubts = selectionDoubts(run, plan);
+  if (!plan.isCertain && terminal.inIsTerminal() && !values.bool("yes"))
+    return chooseParts(run, plan, plan.parts, doubts);
+  if (!plan.isCertain) doubts.push(uncertaintyText(plan.parts, (some) => commandOf(run, some)));
+  refuseUnlessForced(run, plan, doubts);
+  confirm(run, plan);
+  return plan;
+}
+
+/** Each other choice gets a plan of its own, so the user confirms only what has been shown. */
+async function chooseParts(
+  run: ChangeRun,
+  suggested: ChangeUndoPlan,
+  parts: readonly Part[],
+  doubts: readonly string[],
+): Promise<ChangeUndoPlan> {
+  const { values, terminal } = run.call;
+  let plan = suggested;
+  let chosen: ReadonlySet<Part> = new Set(parts.filter(({ isNamed }) => isNamed));
+  for (;;) {
+    run.records.flush();
+    terminal.error(partsTable(parts, chosen));
+    refuseUnlessForced(run, plan, doubts);
+    const next = !values.bool("dry-run") && askForParts(run, questionOf(plan), parts, chosen);
+    if (!next) return plan;
+    chosen = next;
+    plan = await prepareRevisionsUndo(run.undo, spansOf(revisionsOf([...chosen])));
+    await show(run, plan, "The chosen parts");
+  }
+}
+
+function show(run: ChangeRun, plan: ChangeUndoPlan, title: string): Promise<void> {
+  const { steps, keys } = plan;
+  const left = keys.changed - keys.selected;
+  return showPlan(run, plan, [
+    `${title}: ${steps.length === 0 ? "nothing to revert" : totals(steps)}`,
+    ...(left > 0 ? [`The selection leaves out ${counted(left, "changed key")}.`] : []),
+  ]);
+}
+
+function titleOf(named: readonly Change[]): string {
+  const [change, other] = named;
+  return change !== undefined && other === undefined
+    ? `Change ${change.id} (${printable(whatOf(change))})`
+    : `Changes ${named.map(({ id }) => id).join(", ")}`;
+}
+
+function selectionDoubts({ selection, prefix }: ChangeRun, { keys }: ChangeUndoPlan): string[] {
+  const doubts = selection.unused.map(
+    ({ flag, text }) => `${unusedText(flag, text, "key of the change")}; correct it, or omit it`,
   );
-  return parts
-    .map((names) => names.filter((name) => selected.has(name)))
-    .filter((names) => names.length > 0);
+  if (keys.selected === 0)
+    doubts.push(
+      `the change has no key under ${printable(prefix)}, or none that the selection includes`,
+    );
+  return doubts;
 }
 
-/** Empty if the change is known to be one action, and all of it. */
-function mixedDoubts(
-  query: { readonly call: Call; readonly session: Session },
-  { id, effects, isOfKubernetes }: Change,
-  parts: readonly (readonly string[])[],
-  nearby: Change["nearby"],
-  prefix: string,
-): string[] {
-  const count = parts.length + new Set(nearby.map(({ name }) => name)).size;
-  if (count < 2) return [];
-  const lineOf = (names: readonly string[], what?: string, more: number[] = []): string => {
-    const wanted = new Set(names);
-    const own = new Map([...effects].filter(([name]) => wanted.has(name)));
-    const written = [...own.values()].flatMap((effect) => effect.revisions);
-    const revisions = revisionsText([...new Set([...written, ...more])]);
-    const words = `undo --revisions ${revisions}`;
-    const command = commandFor(query, words, prefix ? ["--prefix"] : [], prefix || undefined);
-    return `  ${what ?? printable(whatOf({ effects: own, isOfKubernetes }))}: ${command}`;
-  };
-  const revisionsOf = (writes: typeof nearby) => writes.map(({ revision }) => revision);
-  const others = [...Map.groupBy(nearby, ({ name }) => name)].slice(0, PARTS_MAX);
-  const lines = [
-    ...parts.slice(0, PARTS_MAX).map((names) => lineOf(names)),
-    ...others.map(([name, writes]) =>
-      lineOf([], `encrypted ${escapeForTerminal(bytesOf(name))}`, revisionsOf(writes)),
-    ),
-  ].slice(0, PARTS_MAX);
-  const subject = nearby.length > 0 ? `${id} and the writes beside it` : id;
-  const rest = `  and ${count - PARTS_MAX} more${nearby.length > 0 ? "" : ", of which --match selects one"}`;
-  const text = [
-    `change ${subject} may be ${count} unrelated actions, since etcd does not record who has made them. Revert those that you mean:`,
-    ...lines,
-    ...(count > PARTS_MAX ? [rest] : []),
-    lineOf(parts.flat(), "all of them", revisionsOf(nearby)),
-  ];
-  return [text.join("\n")];
-}
-
-/** After a restore, a revision can mean a write of each of two timelines. */
-async function otherHistories(
-  { cluster, listed }: WriteSources,
-  { key }: KeyRange,
-  revision: number,
-) {
-  if (cluster === undefined || listed?.timeline !== "") return [];
-  const catalog = timelineOfCluster(listed.all, (await cluster.history.read(key)).clusterId, "");
-  return otherMeanings({ catalog, target: { kind: "revision", revision }, identities: [] }, "");
+/** The undo of exactly these parts. */
+function commandOf(run: ChangeRun, parts: readonly Part[]): string {
+  const { call, prefix, selection } = run;
+  // A transaction can have keys outside the selection. A pattern that applies to none would be rejected.
+  const isCut = parts.some(
+    ({ change, effects }) => change.first === change.last && effects.size < change.effects.size,
+  );
+  const flags = [...(isCut ? selection.flags : []), ...leaseSwitches(call)];
+  const words = `undo --revisions ${revisionsText(revisionsOf(parts))}`;
+  return commandFor(run, words, prefix ? [...flags, "--prefix"] : flags, prefix || undefined);
 }
 
 function wantedRevisions({ values }: Call): [Revisions, ...Revisions[]] {
   const flag = values.changed("change") ? "change" : "revisions";
-  const words = flag === "change" ? [values.text(flag)] : values.text(flag).split(",");
-  const [first, ...others] = words.map(parseChangeId);
+  const [first, ...others] = [...new Set(values.list(flag))].map(parseChangeId);
   if (first !== undefined && others.every((span) => span !== undefined)) return [first, ...others];
   throw badArguments(
     flag === "change"
-      ? "--change needs an ID that etcdx changes lists, such as 5120-5127"
+      ? "--change needs IDs that etcdx changes lists, such as 5120-5127 or 5120-5127,5131"
       : "--revisions needs a list such as 5120-5125,5127",
   );
 }

@@ -17,11 +17,11 @@ import {
 import type { Client } from "../../../client/index.ts";
 import { readingOptions } from "../../../recovery/history/cluster-source.ts";
 import { RevisionTimes } from "../../../recovery/history/revision-times.ts";
+import { preparePeriodUndo } from "../../../recovery/revert/index.ts";
 import type { PrefixHistory } from "../../../recovery/undo/prefix-history.ts";
-import { readUndo } from "../../../recovery/undo/read-undo.ts";
-import { isWrite, planUndo, type Step } from "../../../recovery/undo/undo-plan.ts";
+import { isWrite, type Step } from "../../../recovery/undo/undo-plan.ts";
 import type { UndoSources } from "../../../recovery/undo/undo-request.ts";
-import { runPlan, totals } from "./run-plan.ts";
+import { confirm, refuseUnlessForced, runPlan, showPlan, totals } from "./run-plan.ts";
 import { doubtsOf, lacksOf, noticesOf } from "./undo-advice.ts";
 
 /** `undo --prefix`: previews, asks, and then writes each key if it has not changed since. */
@@ -34,18 +34,13 @@ export async function undoPrefix(call: Call, prefix: string): Promise<number> {
   const records = await Records.open(call, session.format);
   await withClient(readingOptions(session.options), async (client) => {
     const cluster = sourcesOf(query, client, archive);
-    const facts = await readUndo(query, cluster);
-    const steps = await runPlan(
-      {
-        call,
-        session,
-        cluster,
-        records,
-        summary: (planned) => summaryOf(query, facts, planned),
-        doubts: (planned) => doubtsOf(query, facts, planned),
-      },
-      planUndo(query, facts),
-    );
+    const run = { call, session, cluster, records };
+    const plan = await preparePeriodUndo(query, cluster);
+    const facts = plan.history;
+    await showPlan(run, plan, summaryOf(query, facts, plan.steps));
+    refuseUnlessForced(run, plan, doubtsOf(query, facts, plan.steps));
+    confirm(run, plan);
+    const steps = await runPlan(run, plan);
     for (const text of noticesOf(query, facts, steps)) call.reporter.note(text);
     for (const text of lacksOf(query, facts, steps)) call.reporter.reportIncomplete(text);
   }).finally(() => records.flush());
@@ -64,8 +59,7 @@ function sourcesOf(query: UndoQuery, client: Client, archive: UndoSources["archi
     withArchive: archiveReader(call),
     reporter: call.reporter,
     commands: {
-      undoDeleted: (revision) =>
-        undoCommand(query, { words: `--deleted --prefix --to ${revision}` }),
+      undoDeleted: (revision) => undoCommand(query, `--deleted --prefix --to ${revision}`),
       diffFrom: (revision) => relatedCommand(query, `diff --from-rev ${revision}`, []),
     },
   };

@@ -3,14 +3,18 @@
 import type { KeyValue } from "../../../api/gen/mvccpb.ts";
 import { bytesOf } from "../../../base/binary-string.ts";
 import { StoredObject } from "../../../kubernetes/stored-object.ts";
-import { planObjects, type RelatedObjects, removesObject } from "../../undo/plan-objects.ts";
-import { adoptionsAmong } from "../../undo/read-adoptions.ts";
+import { candidatesOf, dependentsAmong, removesObject } from "../../undo/dependents.ts";
+import { planObjects, type RelatedObjects } from "../../undo/plan-objects.ts";
 import type { Change } from "../change.ts";
 import { Grouper } from "../grouper.ts";
+import { isCertain, partsAround } from "../parts.ts";
 import { planChange } from "../plan-change.ts";
-import { separateActions } from "../separate-actions.ts";
 
-const RULES = { dropsExpiredLeases: false, includesLocks: false };
+const RULES = {
+  dropsExpiredLeases: false,
+  includesLocks: false,
+  revertKeyCommand: (name: string, revision: number) => `revert ${name} to ${revision}`,
+};
 export const AROUND: RelatedObjects = {
   absent: new Set(),
   contents: new Map(),
@@ -18,14 +22,32 @@ export const AROUND: RelatedObjects = {
   services: new Map(),
   volumes: new Map(),
   definitions: new Map(),
-  adopted: new Map(),
+  dependents: new Map(),
 };
+
+export const jsonObject = (apiVersion: string, kind: string, name: string, more: object = {}) =>
+  Buffer.from(JSON.stringify({ apiVersion, kind, metadata: { name, uid: name }, ...more }));
+
+/** An object in the namespace shop, by its key. */
+export function inShop(kind: string, name: string, metadata: object = {}, more: object = {}) {
+  const value = jsonObject("v1", kind, name, {
+    metadata: { uid: kind + name, ...metadata },
+    ...more,
+  });
+  return { [`/registry/${kind.toLowerCase()}s/shop/${name}`]: value };
+}
+
+/** Deletes the keys of these pairs. */
+export const without = (pairs: object) =>
+  Object.fromEntries(Object.keys(pairs).map((key) => [key, undefined]));
 
 /** A store whose writes are grouped. */
 export class Store {
   readonly present = new Map<string, KeyValue>();
   readonly changes: Change[] = [];
   timeMs = 1;
+  /** Whether the writes have times, as in an archive. */
+  hasTimes = true;
   #revision = 1;
   readonly grouper = new Grouper({
     keepsValues: () => true,
@@ -53,20 +75,22 @@ export class Store {
       };
       if (after === undefined) this.present.delete(name);
       else this.present.set(name, after);
-      return { revision, name, before, after, timeMs };
+      return { revision, name, before, after, timeMs: this.hasTimes ? timeMs : 0 };
     });
     if (change === undefined)
       this.grouper.add(writes.filter(({ before, after }) => before ?? after));
     else for (const write of writes) this.grouper.addTo(change, write);
   }
 
-  /** The last levels of the keys of each part of the last change. */
-  async parts(): Promise<string[]> {
-    const [change, { present }] = [this.changes.at(-1) as Change, this];
-    const parts = await separateActions(change, async function* (prefix) {
-      for (const [name, { value }] of present) if (name.startsWith(prefix)) yield [name, value];
+  /** What the undo of a change offers: the last levels of each part's keys, with a + for a neighbour's. */
+  offer(change = this.changes.at(-1) as Change): { parts: string[]; isCertain: boolean } {
+    const listed = this.changes.filter(({ isRoutine }) => !isRoutine);
+    const parts = partsAround([change], listed, () => true);
+    const texts = parts.map(({ isNamed, effects }) => {
+      const labels = [...effects.keys()].map((name) => name.split("/").at(-1));
+      return `${isNamed ? "" : "+"}${labels.join()}`;
     });
-    return parts.map((names) => names.map((name) => name.split("/").at(-1)).join());
+    return { parts: texts, isCertain: isCertain(parts) };
   }
 
   plan(change = this.changes.at(-1), related: Partial<RelatedObjects> = {}) {
@@ -76,13 +100,14 @@ export class Store {
       expiredLeases: new Set<bigint>(),
     };
     const steps = planChange(RULES, facts);
-    const candidates = [...this.present].map(([name, { value, createRevision }]) => {
-      const found = StoredObject.of(name, value);
-      const object = found && { uid: found.metadata.uid, owners: found.owners };
-      return { name, createRevision, object };
-    });
     const removed = new Set(steps.filter(removesObject).map(({ name }) => name));
-    const adopted = adoptionsAmong(candidates, removed);
-    return planObjects(steps, { ...AROUND, adopted, ...related }, this.timeMs);
+    const dependents = dependentsAmong(candidatesOf(this.present), removed);
+    const volumes = new Map(
+      [...this.present].flatMap(([name, { value }]) => {
+        const object = StoredObject.of(name, value);
+        return object?.is("PersistentVolume") ? [[name, object] as const] : [];
+      }),
+    );
+    return planObjects(steps, { ...AROUND, dependents, volumes, ...related }, this.timeMs);
   }
 }

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The tables of `changes` and of its undo.
+
+import { localTime } from "../../base/local-time.ts";
+
+/** Longer cells do not widen their column. */
+const COLUMN_MAX = 28;
+
+/** One line for each row. The last cell of a row has any length. */
+export function alignedRows(rows: readonly (readonly string[])[]): string[] {
+  const widths: number[] = [];
+  for (const row of rows)
+    for (const [at, { length }] of row.slice(0, -1).entries())
+      widths[at] = Math.max(widths[at] ?? 0, Math.min(length, COLUMN_MAX));
+  return rows.map((row) => {
+    const cells = row.map((cell, at) =>
+      at < row.length - 1 ? cell.padEnd(widths[at] ?? 0) : cell,
+    );
+    return `${cells.join("  ")}\n`;
+  });
+}
+
+/** With its day, unless that is today. */
+export function timeText(unixMs: number, isExact: boolean): string {
+  if (unixMs === 0) return "-";
+  const [day, time] = localTime(unixMs).split("T");
+  return `${isExact ? "" : "~"}${localTime(Date.now()).startsWith(`${day}`) ? time : `${day} ${time}`}`;
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { KeyRange } from "../../base/key-range.ts";
+import type { Change, Revisions } from "../changes/change.ts";
+import { spansOf } from "../changes/change.ts";
+import { changeOfRevisions, findChanges } from "../changes/find-change.ts";
+import { isCertain, type Part, partsAround, revisionsOf } from "../changes/parts.ts";
+import { type ChangeRules, planChange } from "../changes/plan-change.ts";
+import { type LiveCluster, type WriteSources, writesIn } from "../changes/read-writes.ts";
+import { timelineOfCluster } from "../read/choose-timeline.ts";
+import { otherMeanings } from "../undo/prefix-history.ts";
+import { readKeys } from "../undo/read-keys.ts";
+import { expiredAmong } from "../undo/read-undo.ts";
+import { isWrite } from "../undo/undo-plan.ts";
+import { checkPlan, type UndoPlan } from "./check-plan.ts";
+
+export interface ChangeUndo extends ChangeRules {
+  readonly sources: WriteSources & { readonly cluster: LiveCluster };
+  /** The keys whose history is read. */
+  readonly range: KeyRange;
+  /** Other keys, given as binary strings, are not written. */
+  readonly isSelected: (name: string) => boolean;
+}
+
+export interface ChangeUndoPlan extends UndoPlan {
+  /** The number of keys that the writes have changed, and of those among them that are selected. */
+  readonly keys: { readonly changed: number; readonly selected: number };
+}
+
+/** A period that the sources lack, after a revision. */
+interface Gap {
+  readonly text: string;
+  readonly revision: number;
+}
+
+/**
+ * The undo of the changes with these IDs, and the parts among which the user can choose instead. Unless
+ * `isCertain`, only a person's answer allows the plan to be written.
+ */
+export async function prepareChangeUndo(
+  undo: ChangeUndo,
+  ids: readonly [Revisions, ...Revisions[]],
+): Promise<ChangeUndoPlan & { named: readonly Change[]; parts: Part[]; isCertain: boolean }> {
+  const gaps: Gap[] = [];
+  const { named, listed } = await findChanges(streamOf(undo, gaps), ids);
+  const parts = partsAround(named, listed, undo.isSelected);
+  const plan =
+    named.length === 1
+      ? await planOf(undo, named[0], gaps)
+      : await prepareRevisionsUndo(undo, spansOf(revisionsOf(named)));
+  return { ...plan, named, parts, isCertain: isCertain(parts) || !plan.steps.some(isWrite) };
+}
+
+/** The undo of exactly these revisions. */
+export async function prepareRevisionsUndo(
+  undo: ChangeUndo,
+  spans: readonly Revisions[],
+): Promise<ChangeUndoPlan> {
+  const gaps: Gap[] = [];
+  return planOf(undo, await changeOfRevisions(streamOf(undo, gaps), spans), gaps);
+}
+
+function streamOf({ sources, range }: ChangeUndo, gaps: Gap[]) {
+  return writesIn({ ...sources, onGap: (text, revision) => gaps.push({ text, revision }) }, range);
+}
+
+async function planOf(
+  undo: ChangeUndo,
+  change: Change,
+  gaps: readonly Gap[],
+): Promise<ChangeUndoPlan> {
+  const { cluster } = undo.sources;
+  const effects = new Map(change.effects.entries().filter(([name]) => undo.isSelected(name)));
+  const present = await readKeys(cluster, effects.keys());
+  const leases = new Set([...effects.values()].flatMap(({ before }) => before?.lease || []));
+  const expiredLeases = await expiredAmong(cluster, [...leases]);
+  const last = revisionsOf([change]).reduce((a, b) => Math.max(a, b), 0);
+  const plan = await checkPlan(
+    cluster,
+    planChange(undo, { effects, present, expiredLeases }),
+    last,
+  );
+  // The plan compares values, but in a gap, an object that it deletes may have been edited.
+  const deletes = plan.steps.some(({ action }) => action === "delete");
+  const later = gaps.filter(({ revision }) => deletes && revision >= change.first);
+  return {
+    ...plan,
+    doubts: [
+      ...(await otherHistories(undo, change.first)),
+      ...new Set(later.map(({ text }) => text)),
+      ...plan.doubts,
+    ],
+    keys: { changed: change.effects.size, selected: effects.size },
+  };
+}
+
+/** After a restore, a revision can mean a write of each of two timelines. */
+async function otherHistories(
+  { sources: { cluster, listed }, range }: ChangeUndo,
+  revision: number,
+) {
+  if (listed?.timeline !== "") return [];
+  const { clusterId } = await cluster.history.read(range.key);
+  const catalog = timelineOfCluster(listed.all, clusterId, "");
+  return otherMeanings({ catalog, target: { kind: "revision", revision }, identities: [] }, "");
+}
