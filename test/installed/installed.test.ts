@@ -74,7 +74,7 @@ console.log(new TextDecoder().decode(kvs[0]?.value));
 const TOOLS = ["jest@30.5.2", "publint@0.3.25", "@arethetypeswrong/cli@0.18.5"];
 
 const jestBody = `
-test("a server, and a client with bytes, a watch and a lock", GATE, async () => {
+test("a server, and a client with bytes, a watch and a lock", async () => {
   const server = await startEtcd();
   const etcd = new Etcd(server, { timeoutMs: 30000 });
   const watch = etcd.watch(Buffer.from("k"));
@@ -87,7 +87,7 @@ test("a server, and a client with bytes, a watch and a lock", GATE, async () => 
   await server.stop();
 }, 60000);
 
-test("a cluster", GATE, async () => {
+test("a cluster", async () => {
   const cluster = await startCluster(3);
   const etcd = new Etcd(cluster, { transport: "builtin", timeoutMs: 30000 });
   expect(await etcd.put("k", "v")).toBe(2);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { GROUPS, moduleTagsOf } from "../support/harness/tags.ts";
+import { GROUPS, moduleTagsOf, testTagsOf } from "../support/harness/tags.ts";
 import { isTestFile, type SourceFile, type Violation } from "./source-files.ts";
 
 const LICENCE = "SPDX-License-Identifier: Apache-2.0";
@@ -113,17 +113,25 @@ export function checkPipes(files: readonly SourceFile[]): Violation[] {
   ]);
 }
 
+const SAMPLED = ["none", "essential", "slow"];
+const WITH_ALL_CASES = ["thorough", ...GROUPS.filter((group) => group !== "release")];
+/** The tags for which `npm test` or a step of CI runs the project of a folder. The first match applies. */
+const TAGS_BY_FOLDER: readonly (readonly [folder: RegExp, tags: readonly string[]])[] = [
+  [/^(?:test\/integration|bench)\//, [...SAMPLED, ...WITH_ALL_CASES, "release"]],
+  [/^test\/(?:interop|stress)\//, WITH_ALL_CASES],
+  [/^test\/kubernetes\//, ["thorough", "kubernetes"]],
+  [/^test\/installed\//, ["thorough", "release"]],
+  [/^test\/release\//, ["release"]],
+];
+
 /** Finds test files that would run nowhere, or in two places. */
 export function checkTags(files: readonly SourceFile[]): Violation[] {
-  // `npm test` lacks the programs that the first kind needs, and no group runs the projects of the second.
-  const needsGroup = /^test\/(?:interop|stress|kubernetes|installed|release)\//;
-  const needsNoProgram = /^(?:src|test\/(?:lint|sim|support))\//;
   return files.flatMap(({ path, text }) => {
     if (!path.endsWith(".test.ts")) return [];
+    const allowed = TAGS_BY_FOLDER.find(([folder]) => folder.test(path))?.[1] ?? SAMPLED;
     const [tag = "none", ...further] = moduleTagsOf(text);
-    const sampled = needsGroup.test(path) ? [] : ["none", "essential", "slow"];
-    const allowed = needsNoProgram.test(path) ? sampled : [...sampled, "thorough", ...GROUPS];
-    if (further.length === 0 && allowed.includes(tag)) return [];
-    return [{ path, line: 2, message: `needs one of these module tags: ${allowed.join(", ")}` }];
+    const isValid = [tag, ...testTagsOf(text)].every((each) => allowed.includes(each));
+    if (isValid && further.length === 0) return [];
+    return [{ path, line: 2, message: `needs one of these tags: ${allowed.join(", ")}` }];
   });
 }

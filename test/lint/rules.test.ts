@@ -146,8 +146,18 @@ test.each([
   ["src/a.test.ts", ["store"], false],
   ["test/integration/a.test.ts", ["slow", "store"], false],
   ["test/interop/a.test.ts", [], false],
+  ["test/interop/a.test.ts", ["release"], false],
+  ["test/installed/a.test.ts", ["clients"], false],
   ["test/interop/a.test.ts", ["store"], true],
 ])("%s with the tags %j runs in one place: %s", (path, tags, isValid) => {
   const text = tags.map((tag) => `// @module-tag ${tag}\n`).join("");
   expect(checkTags([{ path, text }]).length).toBe(isValid ? 0 : 1);
+});
+
+test.each([
+  ["slow", 0],
+  ["thorough", 1],
+])("a unit test with the option %s has %i violations", (tag, count) => {
+  const text = `test("a", { tags: ${JSON.stringify([tag])} }, () => {});`;
+  expect(checkTags([{ path: "src/a.test.ts", text }]).length).toBe(count);
 });

@@ -125,11 +125,15 @@ test("each group has a tag, and a step that runs the tests with that tag", () =>
   expect([...tagged].map(([, group]) => group)).toEqual(GROUPS);
 });
 
-test("a table of commands runs all of them, and fails if one does", () => {
+test.each([
+  ["false", 1],
+  ["(exit 69)", 69],
+  ["true", 0],
+])("a table of commands goes on after `%s`, and exits with %i", (first, status) => {
   const script = `stage() { :; }; lane() { :; }; scope() { :; }; step() { :; }; source .ci/steps
-    printf 'false\\necho next\\n' | each_line`;
-  expect(spawnSync("bash", ["-c", script], { cwd: root, encoding: "utf8" })).toMatchObject({
-    status: 1,
-    stdout: "+ false\nfailed: false\n+ echo next\nnext\n",
+    printf '%s\\n' "$0" 'echo next' | each_line`;
+  expect(spawnSync("bash", ["-c", script, first], { cwd: root, encoding: "utf8" })).toMatchObject({
+    status,
+    stdout: expect.stringMatching(/\nnext\n$/),
   });
 });

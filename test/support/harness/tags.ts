@@ -43,8 +43,14 @@ export function moduleTagsOf(source: string): string[] {
   return [...source.matchAll(/^\/\/ @module-tag (\S+)$/gm)].map(([, tag = ""]) => tag);
 }
 
+/** The tags in the options of single tests, also behind a condition. */
+export function testTagsOf(source: string): string[] {
+  const tags = [...source.matchAll(/\btags: [^;{}]*?\["(\w+)"\]/g)].map(([, tag = ""]) => tag);
+  return tags.filter((tag) => SELECTIONS.includes(tag));
+}
+
 /** Whether a test file can have tests of a selection. Vitest would import every file to find out. */
 export function mayHaveTests(source: string, selection: string): boolean {
-  const hasTaggedTest = new RegExp(`\\btags\\b[^;{}]*\\["${selection}"\\]`).test(source);
-  return hasTaggedTest || passes(moduleTagsOf(source), filtersOf(selection));
+  const isOfModule = passes(moduleTagsOf(source), filtersOf(selection));
+  return isOfModule || testTagsOf(source).includes(selection);
 }

@@ -29,7 +29,7 @@ function main(args: readonly string[]): number {
   const paths = args.filter((arg) => arg !== "--rewrite");
   const scripts = paths.flatMap(findScripts);
   if (scripts.length === 0) {
-    console.error("usage: conformance:raft [--rewrite] <folder or file>…");
+    console.error("usage: npm run stress -- raft [--rewrite] <folder or file>…");
     return 2;
   }
   if (args.includes("--rewrite")) {
