@@ -73,8 +73,9 @@ async function startPods(server: KubeApiserver): Promise<void> {
     const conditions = [{ type: "Ready", status: "True" }];
     const status = { phase: "Running", podIP: ip, podIPs: [{ ip }], conditions };
     const path = `/api/v1/namespaces/${namespace}/pods/${name}/status?fieldManager=kubelet`;
-    // A pod may be gone already.
-    await server.succeeds("PUT", path, { metadata: { name }, status }, POLL.timeout);
+    // Without a resource version, the write is unconditional. It fails only if the pod is gone.
+    const metadata = { ...object.metadata, resourceVersion: undefined };
+    await server.succeeds("PUT", path, { ...object, metadata, status }, POLL.timeout);
   }
 }
 
