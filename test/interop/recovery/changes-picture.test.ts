@@ -83,7 +83,7 @@ test.runIf(orLeftOut(hasKubeApiserver(), "kube-apiserver is missing"))(
     await new Promise<void>((resolve) => terminal.write(text, resolve));
     expect(terminal.buffer.active.baseY, "a line wraps, so the first has scrolled away").toBe(0);
     await expect(pictureOf(terminal, "etcdx changes")).toMatchFileSnapshot(
-      "../integration/top/screens/changes.svg",
+      "../../integration/top/screens/changes.svg",
     );
   },
 );
