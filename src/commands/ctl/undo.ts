@@ -147,7 +147,7 @@ async function undoKey(call: Call, word: string): Promise<number> {
       );
     }
     const before = found && (await withUsableLease(call, client, found, now.kv));
-    if (now.kv !== undefined) await refuseDestruction(call, client, now.kv, before);
+    await refuseDestruction(call, client, now.kv, before);
     if (isDryRun && showsDifferences(call))
       records.tell([differenceText(call, { key, before: now.kv?.value, after: before?.value })]);
     const outcome = isDryRun ? "done" : await restoreKey(client, key, now.kv, before, options());
@@ -200,9 +200,10 @@ async function withUsableLease(
 async function refuseDestruction(
   { values, reporter }: Call,
   client: Client,
-  now: KeyValue,
+  now: KeyValue | undefined,
   earlier: KeyValue | undefined,
 ): Promise<void> {
+  if (now === undefined) return;
   const { checkKeyUndo } = await import("../../recovery/revert/index.ts");
   const patienceMs = durationMs(values, "command-timeout");
   const { conflict, doubts } = await checkKeyUndo({ client, patienceMs }, now, earlier);

@@ -102,11 +102,9 @@ function stepOf(
   change: KeyChange,
   now: PresentKey | undefined,
 ): Step | undefined {
-  const lease = leaseToRestore(change, now);
-  const isExpired = facts.expiredLeases.has(lease);
-  const dropsLease = isExpired && dropsExpiredLeases;
-  const before = change.before && dropsLease ? { ...change.before, lease: 0n } : change.before;
-  const lacksLease = isExpired && !dropsLease;
+  const isExpired = facts.expiredLeases.has(leaseToRestore(change, now));
+  const before = withoutLease(change.before, isExpired && dropsExpiredLeases);
+  const lacksLease = isExpired && !dropsExpiredLeases;
   const decision = isRevived(isDeletedOnly, facts, name, change, now)
     ? TERMINATING
     : (isDeletedOnly ? decideDeleted : decide)({ ...change, before }, now, facts, lacksLease);
@@ -125,6 +123,10 @@ function stepOf(
   if (step.action === "keep" && step.mistakeRevision > 0)
     return withoutMistake(step, change, until === undefined);
   return isWrite(step) && isLock ? { ...step, action: "skip", reason: LOCK } : step;
+}
+
+function withoutLease(pair: KeyChange["before"], dropsLease: boolean): KeyChange["before"] {
+  return pair && dropsLease ? { ...pair, lease: 0n } : pair;
 }
 
 /** Creating the key of a lock blocks the lock, and deleting it gives the lock a second holder. */
