@@ -117,21 +117,29 @@ const SAMPLED = ["none", "essential", "slow"];
 const WITH_ALL_CASES = ["thorough", ...GROUPS.filter((group) => group !== "release")];
 /** The tags for which `npm test` or a step of CI runs the project of a folder. The first match applies. */
 const TAGS_BY_FOLDER: readonly (readonly [folder: RegExp, tags: readonly string[]])[] = [
-  [/^(?:test\/integration|bench)\//, [...SAMPLED, ...WITH_ALL_CASES, "release"]],
+  [/^(?:test\/integration|bench\/tests)\//, [...SAMPLED, ...WITH_ALL_CASES, "release"]],
   [/^test\/(?:interop|stress)\//, WITH_ALL_CASES],
   [/^test\/kubernetes\//, ["thorough", "kubernetes"]],
   [/^test\/installed\//, ["thorough", "release"]],
   [/^test\/release\//, ["release"]],
+  [/^(?:src|test\/(?:lint|sim|support))\//, SAMPLED],
 ];
 
 /** Finds test files that would run nowhere, or in two places. */
 export function checkTags(files: readonly SourceFile[]): Violation[] {
   return files.flatMap(({ path, text }) => {
     if (!path.endsWith(".test.ts")) return [];
-    const allowed = TAGS_BY_FOLDER.find(([folder]) => folder.test(path))?.[1] ?? SAMPLED;
+    const allowed = TAGS_BY_FOLDER.find(([folder]) => folder.test(path))?.[1] ?? [];
     const [tag = "none", ...further] = moduleTagsOf(text);
-    const isValid = [tag, ...testTagsOf(text)].every((each) => allowed.includes(each));
-    if (isValid && further.length === 0) return [];
-    return [{ path, line: 2, message: `needs one of these tags: ${allowed.join(", ")}` }];
+    const found = (message: string): Violation[] => [{ path, line: 2, message }];
+    if (!allowed.includes(tag) || further.length > 0)
+      return found(`needs one of these tags: ${allowed.join(", ") || "none fits its folder"}`);
+    // A single test can only move into the gate, from `npm test` or from a group.
+    const toGate = GROUPS.includes(tag) ? "thorough" : "slow";
+    const isValid = (each: string) =>
+      each === toGate && tag !== "thorough" && allowed.includes(each);
+    return testTagsOf(text).every(isValid)
+      ? []
+      : found(`a test of this file has a tag that does not fit ${tag}`);
   });
 }

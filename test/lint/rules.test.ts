@@ -145,6 +145,7 @@ test.each([
   ["src/a.test.ts", [], true],
   ["src/a.test.ts", ["store"], false],
   ["test/integration/a.test.ts", ["slow", "store"], false],
+  ["test/other/a.test.ts", [], false],
   ["test/interop/a.test.ts", [], false],
   ["test/interop/a.test.ts", ["release"], false],
   ["test/installed/a.test.ts", ["clients"], false],
@@ -155,9 +156,12 @@ test.each([
 });
 
 test.each([
-  ["slow", 0],
-  ["thorough", 1],
-])("a unit test with the option %s has %i violations", (tag, count) => {
-  const text = `test("a", { tags: ${JSON.stringify([tag])} }, () => {});`;
-  expect(checkTags([{ path: "src/a.test.ts", text }]).length).toBe(count);
+  ["essential", ["slow"], 0],
+  ["essential", ["thorough", "slow"], 1],
+  ["slow", ["thorough"], 1],
+  ["store", ["thorough"], 0],
+  ["store", ["slow"], 1],
+])("in a file with the tag %s, a test with %j has %i violations", (tag, tags, count) => {
+  const text = `// @module-tag ${tag}\ntest("a", { tags: ${JSON.stringify(tags)} }, () => {});`;
+  expect(checkTags([{ path: "test/integration/a.test.ts", text }]).length).toBe(count);
 });

@@ -37,6 +37,7 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     [{ env: [{ name: "ETCD_FORCE_NEW_CLUSTER", value: "true" }] }, "remove ETCD_FORCE_NEW_CLUSTER"],
     [{ backups: { enabled: false, to: "s3://a" } }, "need backups.enabled"],
     [{ backups: { recipients: ["age1pq1a", "age1b"] } }, "list keys of one kind"],
+    [{ backups: { recipients: ["age1pq1a,age1b"] } }, "list keys of one kind"],
     [{ restore: { snapshot: "/a", from: "s3://a" } }, "set either"],
     [{ restore: { to: 7 } }, "need restore.from"],
     [{ prometheusRule: { enabled: true } }, "needs podMonitor.enabled"],

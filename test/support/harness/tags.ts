@@ -45,7 +45,8 @@ export function moduleTagsOf(source: string): string[] {
 
 /** The tags in the options of single tests, also behind a condition. */
 export function testTagsOf(source: string): string[] {
-  const tags = [...source.matchAll(/\btags: [^;{}]*?\["(\w+)"\]/g)].map(([, tag = ""]) => tag);
+  const lists = [...source.matchAll(/\btags: [^;{}]*?\[("[^\]]+)\]/g)];
+  const tags = lists.flatMap(([, list = ""]) => list.match(/\w+/g) ?? []);
   return tags.filter((tag) => SELECTIONS.includes(tag));
 }
 
