@@ -9,7 +9,7 @@ import { commitOf } from "../support/harness/release-commit.ts";
 import { importEtcdx } from "./node/images.ts";
 import { ROOT, shell } from "./node/programs.ts";
 
-export const RELEASED = "0.10.0";
+export const RELEASED = "0.11.0";
 export const RELEASED_COMMIT: string = commitOf(RELEASED);
 const GIT = ["-C", ROOT, "-c", "safe.directory=*"];
 

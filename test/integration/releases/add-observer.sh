@@ -18,7 +18,7 @@ eventually "ctl endpoint health"
 observe
 eventually "grep 'made a backup' observer.log"
 puts archived/
-ctl compaction --physical
+ctl compaction --physical "$(revision)"
 eventually "metric $CLIENT_2 'etcdx_observer_comparisons_total{result=\"equal\"} 1'"
 hash_of "$CLIENT_1" >archived-hash
 # The directories keep their peer URLs, so the last ones are sockets in the working directory.
