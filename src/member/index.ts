@@ -25,10 +25,14 @@ export { positionInLog } from "./log-position.ts";
 export {
   type MemberFiles,
   markCorruption,
+  markDiscarded,
+  markDisputed,
+  markDiverged,
   markForced,
   markLostEntries,
   markRejoining,
   markRunning,
+  markTakenOver,
   markUnconfirmed,
   memberFilePath,
   readMemberFiles,
@@ -37,4 +41,4 @@ export {
   writeFingerprintFile,
   writeLastCorruption,
 } from "./member-files.ts";
-export { OUTVOTED_TEXT, outvotedError } from "./outvoted.ts";
+export { choiceText, OUTVOTED_TEXT, outvotedError } from "./outvoted.ts";

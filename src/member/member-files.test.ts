@@ -34,6 +34,9 @@ test("the files of 0.11.0 keep their meaning", () => {
   });
   expect(readMemberFiles(disk, PLACE)).toEqual({
     lostEntries: "the data is too old",
+    diverged: undefined,
+    isDiscarded: false,
+    uncompared: undefined,
     rejoining: { clusterId: 0xc1n },
     corruption: { kind: "contradicted", report },
     wasForced: true,

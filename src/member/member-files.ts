@@ -10,6 +10,9 @@
 // | File              | Format                                                                  |
 // |-------------------|-------------------------------------------------------------------------|
 // | `lost-entries`    | a message                                                               |
+// | `diverged`        | a message                                                               |
+// | `discarded`       | its existence, so that any user can write it                            |
+// | `uncompared`      | `DISPUTED`, or another sentence                                         |
 // | `rejoining`       | the sentence of `rejoinSentence`                                        |
 // | `corrupt`         | a message; it contains `CONTRADICTED` only for a contradicted store     |
 // | `forced`          | its existence                                                           |
@@ -30,6 +33,10 @@ import type { Identity } from "./identity.ts";
 export interface MemberFiles extends StartMarkers {
   /** What a run has found in the store. */
   readonly corruption: CorruptionMarker | undefined;
+  /** Whether the operator has agreed to replace a contradicted or diverged member's data. */
+  readonly isDiscarded: boolean;
+  /** Why the hash of all keys has yet to be compared with those of the other members. */
+  readonly uncompared: "takenOver" | "disputed" | undefined;
   /** Whether the last start had `--force-new-cluster`. */
   readonly wasForced: boolean;
   /** Whether it has bootstrapped without `--rejoin`, and no peer has confirmed since that it had never run. */
@@ -66,6 +73,9 @@ export interface CorruptionRecord {
 
 export type MemberFile =
   | "lost-entries"
+  | "diverged"
+  | "discarded"
+  | "uncompared"
   | "rejoining"
   | "corrupt"
   | "forced"
@@ -79,6 +89,7 @@ type Place = Pick<DataPaths, "member">;
 
 const CONTRADICTED = "differ from those of a majority of the members";
 const CONTRADICTED_LINE = `its keys ${CONTRADICTED}\n`;
+const DISPUTED = "another member has other keys, and no majority has decided\n";
 const REJOIN_SENTENCE = /^this member was about to rejoin cluster ([0-9a-f]+) /;
 const FINGERPRINT_LINE = /^([0-9a-f]+) ([0-9a-f]+) (?:([0-9a-f.]+)|-)\n$/;
 
@@ -106,8 +117,13 @@ export function readMemberFiles(disk: Disk, place: Place, { isLenient = false } 
   const stat = (name: MemberFile) => access(name, (path) => disk.stat(path), undefined);
   const read = (name: MemberFile) =>
     access(name, (path) => disk.stat(path) && readSmallFile(disk, path), "");
+  const uncompared = read("uncompared");
   return {
     lostEntries: read("lost-entries")?.trim(),
+    diverged: read("diverged")?.trim(),
+    isDiscarded: stat("discarded") !== undefined,
+    uncompared:
+      uncompared === undefined ? undefined : uncompared === DISPUTED ? "disputed" : "takenOver",
     rejoining: decodeRejoining(read("rejoining")),
     corruption: decodeCorruption(read("corrupt")),
     wasForced: stat("forced") !== undefined,
@@ -172,6 +188,23 @@ export function markLostEntries(disk: Disk, place: Place, reason: string): void 
   writeOnce(disk, place, "lost-entries", reason);
 }
 
+/** The first reason stays. */
+export function markDiverged(disk: Disk, place: Place, reason: string): void {
+  writeOnce(disk, place, "diverged", reason);
+}
+
+export function markDiscarded(disk: Disk, place: Place): void {
+  writeOnce(disk, place, "discarded", "the operator has agreed to replace this member's data");
+}
+
+export function markDisputed(disk: Disk, place: Place): void {
+  write(disk, place, "uncompared", DISPUTED);
+}
+
+export function markTakenOver(disk: Disk, place: Place): void {
+  writeOnce(disk, place, "uncompared", "the keys are those of etcd's database");
+}
+
 export function markRejoining(disk: Disk, place: Place, clusterId: bigint): void {
   if (readMemberFiles(disk, place).rejoining?.clusterId === clusterId) return;
   write(disk, place, "rejoining", rejoinSentence(clusterId));
@@ -196,12 +229,8 @@ export function markUnconfirmed(disk: Disk, place: Place): void {
 /** Counts this run as a crash until `running` is removed. A power failure is no reason to suspect the store, so this is not synced. */
 export function markRunning(disk: Disk, place: Place): void {
   const { crashes } = readMemberFiles(disk, place);
-  const file = disk.open(memberFilePath(place, "running"), "create", FILE_MODE);
-  try {
-    file.truncate(crashes);
-  } finally {
-    file.close();
-  }
+  using file = disk.open(memberFilePath(place, "running"), "create", FILE_MODE);
+  file.truncate(crashes);
 }
 
 export function recordRejoin(disk: Disk, place: Place, id: bigint): void {

@@ -7,12 +7,17 @@ import { QUOTA_BYTES_DEFAULT } from "../core/quota/index.ts";
 import { Wal } from "../core/wal/index.ts";
 import { describeFailure, type Spelling } from "../member/conversion/describe-failure.ts";
 import { StoppedError } from "../member/conversion/work-thread.ts";
-import { type DataPaths, dataPaths, OUTVOTED_TEXT, readMemberFiles } from "../member/index.ts";
+import {
+  choiceText,
+  type DataPaths,
+  dataPaths,
+  OUTVOTED_TEXT,
+  readMemberFiles,
+} from "../member/index.ts";
 import { lockMemberDirectory } from "../platform/data-directory-lock.ts";
 import { type BuildHooks, buildInWorker } from "./build/build-in-worker.ts";
 import { membersIn } from "./build/store-database.ts";
 import type { StorageVersion } from "./build/version-edits.ts";
-import { REMEDY_OUTVOTED } from "./finding.ts";
 import { requireOneState } from "./one-state.ts";
 import { isEmptyOrAbsent, type RestoreRequest, restoreSnapshot } from "./restore.ts";
 import { UnfinishedDirectory } from "./unfinished-directory.ts";
@@ -101,7 +106,7 @@ function checkSource(disk: Disk, from: DataPaths, { dataDir, isWithoutLog }: Exp
   requireOneState(disk, from);
   // etcd would serve them.
   if (readMemberFiles(disk, from).corruption?.kind === "contradicted")
-    throw new OperatingError(`the keys in ${dataDir} ${OUTVOTED_TEXT}; ${REMEDY_OUTVOTED}`);
+    throw new OperatingError(`the keys in ${dataDir} ${OUTVOTED_TEXT}; ${choiceText(dataDir)}`);
   if (isWithoutLog || Wal.exists(disk, from.wal)) return;
   throw new OperatingError(
     `no WAL in ${from.wal}; set --wal-dir as for the server or, if the WAL is lost, ` +

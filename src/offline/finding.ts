@@ -66,11 +66,6 @@ export const REMEDY_RESCUE =
   `${REMEDY_RESTORE}, or start a new cluster from this store with \`snapshot restore <store> ` +
   "--skip-hash-check`";
 
-/** The remedy for intact pages with other keys than the majority has. */
-export const REMEDY_OUTVOTED =
-  "start the member while the others run, and it replaces its data; if they are lost, start it " +
-  "once with --force-new-cluster";
-
 /** The remedy for corruption in our store. */
 export function remedyFor(error: {
   readonly isDerived: boolean;

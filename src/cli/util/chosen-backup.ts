@@ -3,6 +3,7 @@
 // What `--from`, `--at`, `--to` and `--timeline` select.
 
 import { NodeDisk } from "../../platform/node-disk.ts";
+import { contradictedError } from "../../recovery/files/index.ts";
 import { newestBackup } from "../../recovery/read/backups.ts";
 import { readCatalog } from "../../recovery/read/catalog.ts";
 import {
@@ -46,6 +47,8 @@ export async function chosenBackup(
   if (target !== undefined) return { catalog, path: undefined, target, point };
   const path = backupAt(catalog, unixMs);
   const later = laterPoint(catalog, path, point);
+  const mark = catalog.bases.find((base) => base.path === path)?.contradiction;
+  if (later === undefined && mark !== undefined) throw contradictedError(path, mark);
   return { catalog, path: later ? undefined : path, target: later, point };
 }
 

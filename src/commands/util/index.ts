@@ -18,6 +18,7 @@ import { hashKv } from "./hashkv.ts";
 import { help } from "./help.ts";
 import { migrate } from "./migrate.ts";
 import { recoverCluster } from "./recover.ts";
+import { rejoin } from "./rejoin.ts";
 import { snapshot } from "./snapshot/index.ts";
 import { list } from "./snapshot/list.ts";
 import { prune } from "./snapshot/prune.ts";
@@ -56,6 +57,7 @@ const commands: readonly Command[] = [
   migrate,
   exportDirectory,
   recoverCluster,
+  rejoin,
   snapshot,
   list,
   prune,

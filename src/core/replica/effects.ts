@@ -136,6 +136,14 @@ export interface LostEntriesEffect {
   readonly acknowledgedIndex: number;
 }
 
+/** The leader lacks entries that this member has committed. Stop it for good: it may have their only copy. */
+export interface OtherLogEffect {
+  readonly kind: "otherLog";
+  readonly leader: bigint;
+  /** The two logs differ at this entry. */
+  readonly index: number;
+}
+
 /** This leader is stalled, and has begun to transfer its leadership: only log it. */
 export interface StalledTransferEffect {
   readonly kind: "stalledTransfer";
@@ -167,4 +175,5 @@ export type Effect<P extends Proposal, R> =
   | RefusedMessageEffect
   | StalledTransferEffect
   | RepeatedWritesEffect
-  | LostEntriesEffect;
+  | LostEntriesEffect
+  | OtherLogEffect;

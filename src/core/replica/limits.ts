@@ -36,8 +36,8 @@ export const READ_INDEX_RETRY_MS = 500;
  * Pairs of cause and sender whose first refused message is reported; beyond it only new causes are.
  */
 export const REFUSED_SENDERS_MAX = 256;
-/** Heartbeats in a row that prove that this member has lost entries. */
-export const LOST_ENTRIES_HEARTBEATS = 3;
+/** Messages in a row that prove that this member has lost entries, or that its leader has. */
+export const EVIDENCE_MESSAGES = 3;
 /**
  * Bytes of applied entries kept in memory for members that were away briefly, unless a number of
  * entries is configured. Members that need older ones get a copy of the whole state.

@@ -24,6 +24,7 @@ import { REFUSED_SENDERS_MAX } from "./limits.ts";
  * - `impossible-sender`: the sender is the ID 0, this member or its storage.
  * - `wrong-addressee`: it is for another member.
  * - `malformed-request`: it proposes an entry that no member could apply.
+ * - `other-log`: it contradicts an entry that this member has committed.
  * - or raft refuses it.
  */
 export type MessageRefusal =
@@ -31,6 +32,7 @@ export type MessageRefusal =
   | "impossible-sender"
   | "wrong-addressee"
   | "malformed-request"
+  | "other-log"
   | Exclude<StepRefusal, "dropped">;
 
 /**

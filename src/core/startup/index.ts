@@ -10,6 +10,16 @@
  * files (`server/bootstrap/rejoin`), promotion (`core/membership/future-voter`).
  */
 
+export {
+  type AppliedPosition,
+  commonPoint,
+  differenceOf,
+  type PeerResult,
+  type PositionReport,
+  type Sample,
+  type Verdict,
+  verdictOf,
+} from "./comparison.ts";
 export { joinMistake } from "./join-mistake.ts";
 export { areOthersQuorum, REJOIN_INTERVAL_SECONDS, REJOINS_PER_DAY_MAX } from "./rejoin.ts";
 export {

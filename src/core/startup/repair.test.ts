@@ -21,6 +21,7 @@ const HEALTHY: RepairView = {
   members: [1n, 2n, 3n].map(member),
   isCorrupt: peers(false, false),
   mayRejoin: true,
+  awaitsOperator: false,
   rejoinedIds: [],
   unixSeconds: 2_000_000_000,
 };
@@ -31,6 +32,7 @@ test.each<[string, Partial<RepairView>, string]>([
   ["a member that is down", { isCorrupt: peers(false, "down") }, "serve"],
   ["a corrupt leader", { isCorrupt: peers(true, false) }, "serve"],
   ["no leader", { leader: 0n }, "serve"],
+  ["keys that a majority contradicts", { awaitsOperator: true }, "serve"],
   ["no --rejoin", { mayRejoin: false }, "serve"],
   ["no other member", { members: [member(1n)], leader: 1n, isCorrupt: peers() }, "serve"],
   ["the leadership", { leader: 1n, mayRejoin: false }, "transfer"],

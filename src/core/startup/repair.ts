@@ -16,6 +16,8 @@ export interface RepairView {
   /** For each other member that has just responded, whether it has found corruption too. */
   readonly isCorrupt: ReadonlyMap<bigint, boolean>;
   readonly mayRejoin: boolean;
+  /** Whether a majority has other keys, and the operator has not agreed yet to replace this member's. */
+  readonly awaitsOperator: boolean;
   readonly rejoinedIds: readonly bigint[];
   readonly unixSeconds: number;
 }
@@ -48,6 +50,7 @@ export function canOthersServe({ members, ownId, isCorrupt }: RepairView): boole
 function obstacle(view: RepairView, intact: readonly bigint[]): string | undefined {
   const { ownId, leader, members, isCorrupt } = view;
   if (members.length === 1) return "there is no other member";
+  if (view.awaitsOperator) return "only the operator can say whose keys are right";
   if (!view.mayRejoin) return "the member runs without --rejoin";
   if (!areOthersQuorum(members, ownId, (id) => isCorrupt.has(id)))
     return "the other members are no quorum";

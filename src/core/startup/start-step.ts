@@ -37,7 +37,10 @@ export type StartOutcome<Fault extends DataFault> =
 export interface StartView<Fault extends DataFault> {
   /** `forced`: with `--force-new-cluster`. `alone`: without `--rejoin`. */
   readonly mode: "rejoin" | "alone" | "forced";
-  readonly files: StartMarkers;
+  readonly files: StartMarkers & {
+    /** Whether the operator has agreed to replace keys that no checksum shows to be wrong. */
+    readonly isDiscarded: boolean;
+  };
   readonly hasWal: boolean;
   /** That of the last step `askPeers`. */
   readonly corruption: KnownCorruption;
@@ -77,9 +80,9 @@ export function nextStartStep<Fault extends DataFault>(view: StartView<Fault>): 
     case "notOpened": {
       const { attempt, fault } = last;
       if (attempt !== "first" || fault.kind === "wal") return giveUp(view, fault);
-      // The WAL of a contradicted member may have the wrong keys too.
-      if (fault.kind === "contradicted") return withoutRebuild(view, fault, mayRejoin);
-      return { kind: "rebuild", fault };
+      if (fault.kind !== "contradicted") return { kind: "rebuild", fault };
+      // The majority may be copies of one wrong store, and this member's WAL may have the wrong keys too.
+      return view.files.isDiscarded ? withoutRebuild(view, fault, mayRejoin) : tolerate(fault);
     }
     case "notRebuilt":
       return withoutRebuild(view, last.fault, mayRejoin);
@@ -94,6 +97,8 @@ function resume<Fault extends DataFault>(
 ): StartStep<Fault> {
   if (mode !== "forced" && files.lostEntries !== undefined)
     return { kind: "refuse", marker: "lostEntries" };
+  if (mode !== "forced" && files.diverged !== undefined)
+    return { kind: "refuse", marker: "diverged" };
   // With `--rejoin` this marker stays until the member serves: the removal of its ID may be in flight.
   if (mode === "alone" && files.rejoining !== undefined)
     return { kind: "refuse", marker: "rejoining" };

@@ -11,6 +11,8 @@ export interface StartMarkers {
    * after a change of its leader, but a vote before that could elect a leader without those entries.
    */
   readonly lostEntries: string | undefined;
+  /** Says why, if the member must keep its data and take no part: it may have the only copy of some writes. */
+  readonly diverged: string | undefined;
   /** Present once the member has begun to give up its ID. Earlier releases recorded no cluster ID. */
   readonly rejoining: { readonly clusterId: bigint | undefined } | undefined;
 }
@@ -21,6 +23,8 @@ export interface LocalData {
   readonly state: "empty" | "incomplete" | "intact";
   /** Whether it is `incomplete` only by a report of the last run, which a check may refute or repair. */
   readonly isUnchecked?: boolean;
+  /** The marker `diverged`, until the operator has agreed to replace the data. */
+  readonly diverged?: string | undefined;
   /** From the WAL, or recorded next to the store. */
   readonly identity: { readonly clusterId: bigint; readonly memberId: bigint } | undefined;
   /** The members in the store, which identify its cluster when `identity` is unknown. */

@@ -9,8 +9,8 @@ import type { StartupStep, StartupView } from "./startup-view.ts";
 /** The next step of a member that starts with `--rejoin`. */
 export function startupStep(view: StartupView): StartupStep {
   const { local, initial, peers } = view;
-  const twin = twinReason(view);
-  if (twin !== undefined) return { kind: "wait", reason: twin };
+  const reason = twinReason(view) ?? local.diverged;
+  if (reason !== undefined) return { kind: "wait", reason };
   if (local.state === "intact" && !isReplaced(view)) return { kind: "resume" };
   if (local.state === "incomplete" && peers.length === 0) return { kind: "resume" };
   const mayBootstrap = local.state === "empty" && local.marker === undefined;

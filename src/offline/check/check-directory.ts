@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import { goQuoteBytes } from "../../base/go-quote.ts";
 import { OperatingError } from "../../base/operating-error.ts";
@@ -8,9 +8,9 @@ import { CorruptionError, type LmdbFile } from "../../core/backend/index.ts";
 import { parseDatabaseFileName } from "../../core/snap/index.ts";
 import { completeLog } from "../../core/wal/index.ts";
 import { checkDerivedTables } from "../../member/conversion/index.ts";
-import { OUTVOTED_TEXT, readMemberFiles } from "../../member/index.ts";
+import { choiceText, OUTVOTED_TEXT, readMemberFiles } from "../../member/index.ts";
 import { attempt } from "../disk-problem.ts";
-import { Findings, REMEDY_OUTVOTED, REMEDY_RESTORE, remedyFor } from "../finding.ts";
+import { Findings, REMEDY_RESTORE, remedyFor } from "../finding.ts";
 import { MissingRows } from "../salvage/missing-rows.ts";
 import { memberPaths, refuseRunning, segmentsIn } from "../wal/member-paths.ts";
 import { checkSnapFiles } from "../wal/snapshots.ts";
@@ -67,7 +67,7 @@ export async function checkDirectory(where: WalLocation): Promise<DirectoryCheck
     readable(findings, member, () => attempt(() => readMemberFiles(disk, { member })))?.corruption
       ?.kind === "contradicted"
   )
-    findings.error(store.path, `its keys ${OUTVOTED_TEXT}`, REMEDY_OUTVOTED);
+    findings.error(store.path, `its keys ${OUTVOTED_TEXT}`, choiceText(dirname(member)));
   return { findings, survey, store };
 }
 

@@ -40,3 +40,10 @@ export {
   writeRecord,
 } from "./backup-records.ts";
 export { compressionOf } from "./compression.ts";
+export {
+  contradictedError,
+  contradictedText,
+  contradictionIn,
+  contradictionName,
+  markCovering,
+} from "./contradictions.ts";

@@ -9,8 +9,10 @@ import {
   backupsAmong,
   backupTime,
   isEncrypted,
+  markCovering,
   positionInName,
   readRecord,
+  recordsDirectory,
   type SegmentFile,
   snapshotRevision,
   storedHash,
@@ -77,6 +79,16 @@ export function describeBackup(disk: Disk, path: string): BackupInfo {
       revision: undefined,
     };
   }
+}
+
+/** The mark beside a backup in a directory that says that its keys may be wrong, if there is one. */
+export function markBeside(disk: Disk, { path, recorded = { bytes: 0 } }: BackupInfo) {
+  if (recorded.memberId === undefined) return undefined;
+  const records = recordsDirectory(dirname(resolve(path)));
+  return markCovering(
+    disk.list(records).map((name) => join(records, name)),
+    recorded,
+  );
 }
 
 export function isTruncated({ bytes, recorded }: BackupInfo): boolean {

@@ -30,8 +30,10 @@ import { systemClock } from "../../platform/system-clock.ts";
 import {
   archiveDirectory,
   backupsAmong,
+  contradictionIn,
   databasePosition,
   listArchive,
+  markCovering,
   objectRecordIn,
   positionInName,
   recordsDirectory,
@@ -50,6 +52,8 @@ export interface ChainBase extends Base {
   /** Of its last entry, if its member has recorded that. */
   readonly fingerprint: number | undefined;
   readonly memberId: bigint | undefined;
+  /** The path of the mark that says that its keys may be wrong. */
+  readonly contradiction?: string | undefined;
   readonly window: Window;
 }
 
@@ -103,6 +107,7 @@ export async function readCatalog(
     backups.flatMap(({ record }) => record?.timeline ?? []),
   );
   const index = new SegmentIndex(segments);
+  const marks = records.filter((path) => contradictionIn(basename(path)));
   const placed: Omit<ChainBase, "window">[] = [];
   for (const backup of backups) {
     const { path, unixMs = 0, record, recorded } = backup;
@@ -112,7 +117,8 @@ export async function readCatalog(
       known ?? (await listing.inspect(backup, (file) => positionInFile(file, backup, index)));
     const base = { ...position, timeline: record?.timeline ?? position.timeline, path, unixMs };
     const { fingerprint, memberId } = recorded ?? {};
-    placed.push({ ...base, fingerprint, memberId });
+    const contradiction = markCovering(marks, { ...base, memberId });
+    placed.push({ ...base, fingerprint, memberId, contradiction });
   }
   const bases = withWindows(placed, segments);
   const { branchPoints, warnings } = await readBranchPoints(listing);

@@ -5,6 +5,7 @@ import { isBucketUrl } from "../../base/bucket-url.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { byPosition, fingerprintOf, overlapsAmong, type Window } from "../../core/archive/index.ts";
+import { contradictedError } from "../files/index.ts";
 import { newestBackup } from "./backups.ts";
 import type { Catalog, ChainBase } from "./catalog.ts";
 import { type Applied, ChainReader } from "./chain-reader.ts";
@@ -45,7 +46,12 @@ export async function* chainsTo(disk: Disk, source: ArchiveSource): AsyncGenerat
         ? catalog.bases.filter(({ unixMs }) => unixMs <= target.unixMs)
         : basesFor(target.revision, source, readerOf));
   let isFound = false;
+  let refusal: OperatingError | undefined;
   for (const base of bases) {
+    if (base.contradiction !== undefined) {
+      refusal ??= contradictedError(base.path, base.contradiction);
+      continue;
+    }
     const reader = readerOf(base);
     const { appliedMs = Infinity, isTimeKnown, ...start } = await reader.start();
     const latestMs = Math.min(appliedMs, savedMs(disk, base));
@@ -64,6 +70,7 @@ export async function* chainsTo(disk: Disk, source: ArchiveSource): AsyncGenerat
     yield { base, reader, start };
   }
   if (isFound) return;
+  if (refusal !== undefined) throw refusal;
   if (target.kind === "latest" || catalog.bases.length === 0)
     throw new OperatingError(
       `${newest} is unreadable; set ${flag} to a revision or a time, or move it away`,

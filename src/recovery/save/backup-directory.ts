@@ -12,6 +12,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { nextTurn, type Timers } from "../../base/contracts/timers.ts";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
+import { writeSmallFile } from "../../base/small-file.ts";
 import type { BackupFile, RecordedBackup } from "../../core/archive/index.ts";
 import {
   endOf,
@@ -37,9 +38,11 @@ import {
   backupName,
   backupNameWith,
   backupTime,
+  contradictionName,
   ENCRYPTED_SUFFIX,
   listArchive,
   listBackups,
+  markCovering,
   recordPath,
   recordsDirectory,
   snapshotMarkerDirectory,
@@ -131,6 +134,16 @@ export class BackupDirectory implements BackupStore {
       if (!(error instanceof DiskError)) throw error;
     }
     return true;
+  }
+
+  async markContradicted(revision: number): Promise<void> {
+    const { disk, identity, timeline } = this.#options;
+    const records = recordsDirectory(this.#path);
+    const own = { timeline: timeline(), memberId: identity.memberId };
+    if (markCovering(disk.list(records), own) !== undefined) return;
+    makeDurableDirectory(disk, records, DIRECTORY_MODE);
+    const text = "a majority has contradicted the keys of this member\n";
+    writeSmallFile(disk, join(records, contradictionName({ ...own, revision })), text);
   }
 
   async isAmbiguous(nowMs: number): Promise<boolean> {

@@ -17,7 +17,10 @@ export interface BackupHost
   extends Pick<BackupVolumeOptions, "job" | "applied" | "storeBytes">,
     Pick<MemberTimelineOptions, "file" | "ofPeers" | "ownTag">,
     Pick<ArchiveOptions, "appliedIndex" | "revision" | "behindSinceMs" | "otherMemberIds">,
-    Pick<BackupsOptions, "others" | "isCurrent" | "leader" | "open" | "termMin"> {
+    Pick<
+      BackupsOptions,
+      "others" | "isCurrent" | "leader" | "open" | "termMin" | "contradictedAfter"
+    > {
   /** The commit index in the WAL when it was opened. */
   readonly commitAtStart: number;
   /** The last applied entry that the WAL has. */
@@ -68,6 +71,10 @@ export class BackupJobs {
       firstRequestTag: () => volume.firstRequestTag(host.storedIndex()),
       changed: () => this.#archive?.writeNow(),
     });
+  }
+
+  hasLaterWrites(): Promise<boolean> {
+    return this.#timeline.hasLaterWrites();
   }
 
   startArchive(): void {

@@ -77,6 +77,7 @@ function backupCalls({ config, identity, paths }: BackupJob, parent: CallChannel
     makeSpace: store.makeSpace.bind(store),
     removeExpired: store.removeExpired.bind(store),
     pendingUpload: store.pendingUpload.bind(store),
+    markContradicted: store.markContradicted.bind(store),
     markUploaded: store.markUploaded.bind(store),
     save: (about: Omit<BackupSource, "next" | "close">, unixMs: number) => {
       const source = { ...about, next: () => parent.call("nextChunk"), close: () => {} };

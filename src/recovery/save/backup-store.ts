@@ -57,6 +57,8 @@ export interface BackupStore {
   /** The newest backup that awaits its upload, except those that the given members have written. */
   pendingUpload(otherMemberIds: readonly bigint[]): Promise<PendingBackup | undefined>;
   markUploaded(backup: RecordedBackup): Promise<void>;
+  /** Marks this member's backups after a revision as possibly wrong, unless it has done so before. */
+  markContradicted(revision: number): Promise<void>;
   /** The location of a backup, for the log and `--backup-command`. Accesses nothing. */
   pathOf(name: string): string;
 }

@@ -123,6 +123,10 @@ export class BackupVolume implements BackupStore {
     return this.#call("markUploaded", backup);
   }
 
+  markContradicted(revision: number) {
+    return this.#call("markContradicted", revision);
+  }
+
   async save(source: BackupSource, unixMs: number, signal: AbortSignal) {
     signal.throwIfAborted();
     const { sizeBytes, revision, snapshot } = source;

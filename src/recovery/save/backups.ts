@@ -51,6 +51,8 @@ export interface BackupsOptions {
   readonly open: () => Promise<BackupSource>;
   /** A backup of an earlier term is replaced before the interval has passed. */
   readonly termMin?: () => number;
+  /** While a majority contradicts this member's keys: the last revision at which they were right. */
+  readonly contradictedAfter?: () => number | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -85,6 +87,7 @@ export class Backups {
   #gapsListedFor = "";
   #inspectAtMs = 0;
   #leavesBackups = false;
+  #hasMarked = false;
 
   constructor(options: BackupsOptions) {
     this.#options = options;
@@ -146,6 +149,7 @@ export class Backups {
     this.#ages.peers.observe(peers.map(({ lastMs }) => lastMs));
     this.#publishTimes();
     if (this.#timeline === undefined || this.#abort.signal.aborted) return;
+    await this.#markIfContradicted();
     // A failing member retries out of order: only a success shows that the cause is gone.
     if (status.isSaveFailing ? mayRetry : this.#isDue(peers)) await this.#save(peers.length === 0);
     // The store and the WAL also grow between backups.
@@ -156,6 +160,15 @@ export class Backups {
     this.#ambiguityAtMs = status.latestMs;
     // A directory that cannot be listed is reported by the next attempt to save a backup.
     status.isAmbiguous.directory = await directory.isAmbiguous(clock.unixMs()).catch(() => false);
+  }
+
+  async #markIfContradicted(): Promise<void> {
+    const { contradictedAfter, directory, uploads } = this.#options;
+    const revision = contradictedAfter?.();
+    if (revision === undefined || this.#hasMarked) return;
+    await directory.markContradicted(revision);
+    this.#hasMarked = true;
+    for (const each of uploads) each.added();
   }
 
   /** Notices files that someone has deleted, and a volume that holds fewer backups than it should. */

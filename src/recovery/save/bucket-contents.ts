@@ -10,6 +10,7 @@ import {
   ARCHIVE_NAME,
   archiveDirectory,
   backupTime,
+  contradictionIn,
   objectRecordIn,
   positionInName,
   RECORDS_NAME,
@@ -59,9 +60,11 @@ export class BucketContents {
     const timelines = new Set([timeline, ...objects.map((object) => object.timeline)]);
     const byRecord = new Map([...timelines].map((id) => [branchPointRecordName(id), id]));
     const withBranchPoint = new Set<TimelineId>();
+    const marks = new Set<string>();
     const allRecords = await this.#list(joinBucketUrl(config.bucket, RECORDS_NAME), (name) => {
       const recorded = byRecord.get(name);
       if (recorded !== undefined) withBranchPoint.add(recorded);
+      if (contradictionIn(name) !== undefined) marks.add(name);
       const record = objectRecordIn(name);
       const backup = record && backupIn(record.backup);
       return backup && { ...backup, ...record, name: `${RECORDS_NAME}/${name}` };
@@ -75,7 +78,7 @@ export class BucketContents {
     const records = allRecords.filter((each) => each.timeline === timeline);
     await this.#requireOwn([...records, ...backups].filter(({ name }) => !writers.has(name)));
     const spans = new TimelineSpans(allBackups, withBranchPoint);
-    return { backups, records, hasBranchPoint: withBranchPoint.has(timeline), spans };
+    return { backups, records, marks, hasBranchPoint: withBranchPoint.has(timeline), spans };
   }
 
   /** The segments from this time on, one page at a time. Those of all timelines are added to `spans`. */

@@ -43,6 +43,7 @@ import { BucketError } from "../../platform/s3-error.ts";
 import {
   ARCHIVE_NAME,
   archiveDirectory,
+  contradictionIn,
   objectRecordName,
   positionInName,
   RECORDS_NAME,
@@ -210,23 +211,30 @@ export class BucketMirror {
     logger.log("info", CALLER, "uploaded a backup", { url });
   }
 
-  /** Only lists and plans. `next` is the branch point's record if that is missing, or the newest missing backup. */
+  /** Only lists and plans. `next` is a missing branch point or mark, or the newest missing backup. */
   async #nextBackup(own: Responsibility) {
     const { config, disk } = this.#options;
-    const { local, hasBranchPoint, spans, ...stored } = await this.#listBackups(own.timeline);
+    const { local, hasBranchPoint, marks, spans, ...stored } = await this.#listBackups(
+      own.timeline,
+    );
     const plan = planBucket({
       ...stored,
       local: local.filter((each) => this.#isToUpload(own, each, each.name)),
       keep: config.keep,
       intervalMs: config.intervalMs,
     });
-    const name = branchPointRecordName(own.timeline);
-    const branchPoint = {
-      path: join(recordsDirectory(config.directory), name),
-      name: `${RECORDS_NAME}/${name}`,
-    };
-    const next =
-      !hasBranchPoint && disk.stat(branchPoint.path) !== undefined ? branchPoint : plan.upload;
+    const records = recordsDirectory(config.directory);
+    const name = disk
+      .list(records)
+      .find((each) =>
+        each === branchPointRecordName(own.timeline)
+          ? !hasBranchPoint
+          : contradictionIn(each) !== undefined && !marks.has(each),
+      );
+    const next: MissingFile | undefined =
+      name === undefined
+        ? plan.upload
+        : { path: join(records, name), name: `${RECORDS_NAME}/${name}` };
     return { next, newest: local.at(-1)?.name ?? "", hasBranchPoint, plan, spans };
   }
 

@@ -85,6 +85,22 @@ export class MemberTimeline {
     return this.#running;
   }
 
+  /**
+   * Whether the files of the stored timeline prove that the log has lost its end. A directory or a bucket
+   * that fails or is late proves nothing. It must precede `check`, which would start another timeline.
+   */
+  async hasLaterWrites(): Promise<boolean> {
+    const { file, continuesDirectory, continuesBucket, timers } = this.#options;
+    const timeline = file.id;
+    if (timeline === undefined) return false;
+    let isProven = false;
+    const checks = [continuesDirectory, continuesBucket].map(async (continues) => {
+      if ((await continues?.(timeline)) === false) isProven = true;
+    });
+    await settlesWithin(timers, Promise.allSettled(checks), BUCKET_MS_MAX);
+    return isProven;
+  }
+
   /** Must succeed before each deletion from the directory, which a copy of this member may share. */
   async checkDirectory(): Promise<boolean> {
     const timeline = this.checked;

@@ -8,6 +8,7 @@ import { WHOLE_CLUSTER } from "../jobs/index.ts";
 import { fetchLastBackup, fetchTimeline } from "../peers/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Peers } from "./peers.ts";
+import { positionOf } from "./position.ts";
 
 const CORRUPT_TEXT =
   "the alarm CORRUPT is active, and the keys of this member may be wrong; run etcdx doctor";
@@ -39,6 +40,10 @@ export function memberBackupJobs(parts: Parts, config: BackupConfig): BackupJobs
         const last = await fetchLastBackup(parts.client, urls);
         return last && { id, ...last };
       }),
+    contradictedAfter: () =>
+      parts.member.storeHealth.condition.kind === "contradicted"
+        ? parts.member.storeHealth.equalRevision
+        : undefined,
     leader: () => parts.member.loop.status().leader,
     open: async () => {
       // Its backups would pass every check, and replace the good ones.
@@ -52,6 +57,23 @@ export function memberBackupJobs(parts: Parts, config: BackupConfig): BackupJobs
     timers,
     logger,
   });
+}
+
+/** Rejects if the cluster's own backups have writes that it lacks, as after a mount that has failed. */
+export async function rejectOldStore({
+  config,
+  backups,
+  paths,
+}: MemberBase & { readonly backups: BackupJobs | undefined }): Promise<void> {
+  // A forced start is deliberate, and without syncs every power failure loses writes.
+  const isWaived =
+    config.bootstrapsDespiteBackups || config.forceNewCluster || config.unsafeNoFsync;
+  if (!config.rejoin || isWaived || !(await backups?.hasLaterWrites())) return;
+  throw new Error(
+    `--backup-dir or --backup-to has writes of this cluster that ${paths.data} lacks, so that directory is an ` +
+      "older copy, or a copy of this cluster has used the same backups: check which volume is mounted, or restore " +
+      "the backups. To go on without those writes, start once with --bootstrap-despite-backups",
+  );
 }
 
 function otherMemberIds({ state }: Parts): bigint[] {
@@ -81,8 +103,4 @@ export async function readLinearizably(parts: Parts): Promise<Position | undefin
   });
   const isStored = position && (await member.whenStored(config.requestTimeoutMs));
   return isStored ? position : undefined;
-}
-
-function positionOf({ backend, engines }: Parts): Position {
-  return { index: backend.boundary.consistentIndex, revision: engines.store.currentRevision };
 }

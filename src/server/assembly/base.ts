@@ -63,7 +63,7 @@ export interface Opened extends Platform {
 
 /** The member itself, and what its services, links and jobs have in common. */
 export interface MemberBase extends Opened {
-  readonly live: LiveConfig;
+  readonly live: LiveState;
   readonly metrics: MetricRegistry;
   readonly engines: Engines;
   readonly member: Member;
@@ -132,7 +132,7 @@ export function buildBase(opened: Opened): MemberBase {
   logMemory(memory, logger);
   return {
     ...opened,
-    live: { current: config },
+    live: { current: config, isServing: false },
     metrics,
     engines,
     member,
@@ -168,9 +168,11 @@ function openTimeline({ config, state, disk, paths, random, clock }: Opened, { s
   });
 }
 
-/** The current configuration, for settings that a reload can change. */
-interface LiveConfig {
+interface LiveState {
+  /** The current configuration, for settings that a reload can change. */
   current: ServerConfig;
+  /** Whether the start is complete. */
+  isServing: boolean;
 }
 
 /** Logs alarms that are raised and disarmed. */

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../api/gen/etcdserverpb.ts";
-import { ETCD_VERSION, withoutPatch } from "../../api/versions.ts";
 import type { CorruptionError } from "../../core/backend/index.ts";
-import { type Member, secondsSinceJoining } from "../../core/membership/index.ts";
-import type { StoredHash } from "../../core/mvcc/index.ts";
+import { secondsSinceJoining } from "../../core/membership/index.ts";
 import type { RepairView } from "../../core/startup/index.ts";
 import {
   type MemberFiles,
@@ -14,31 +11,29 @@ import {
   removeMemberFile,
 } from "../../member/index.ts";
 import { CORRECTED_TEXT, markCorrupt, recordCorruption } from "../bootstrap/index.ts";
-import {
-  CorruptionCheck,
-  isContradicted,
-  OwnHashCheck,
-  type PeerHash,
-  Scrubber,
-  StoreRepair,
-} from "../jobs/index.ts";
-import { fetchHash, fetchIsCorrupt, fetchVersions } from "../peers/index.ts";
-import { proposeOwn } from "../replica/index.ts";
+import { Scrubber, StoreRepair } from "../jobs/index.ts";
+import { fetchIsCorrupt } from "../peers/index.ts";
 import type { Assembly } from "./assembly.ts";
 
 const CALLER = "assembly/corruption.ts";
 const REWRITTEN_TEXT =
   "pages of the store were corrupt on the disk, and were rewritten from memory; check the disk";
 
-/** Reacts to corruption of the store, and exports the metrics. The result is not running yet. */
-export function watchStore(assembly: Assembly): Scrubber {
+export interface StoreWatch {
+  /** It is not running yet. */
+  readonly scrubber: Scrubber;
+  /** A majority has other keys. */
+  contradicted(finding: CorruptionError): void;
+}
+
+/** Reacts to corruption of the store, and exports the metrics. */
+export function watchStore(assembly: Assembly, atStart: MemberFiles): StoreWatch {
   const { config, backend, member, engines, metrics, disk, paths, clock, logger } = assembly;
   backend.onCorruption((corruption) => member.fail(corruption));
   const { storeHealth } = member;
-  const atStart = readMemberFiles(disk, paths);
   let last = atStart.lastCorruption;
   const lastRecorded = () => readMemberFiles(disk, paths, { isLenient: true }).lastCorruption;
-  const repair = storeRepair(assembly);
+  const repair = storeRepair(assembly, atStart);
   storeHealth.onDiskError = () => repair.begin();
   assembly.cleanup.add(() => repair.stop());
   const found = (finding: CorruptionError): void => {
@@ -54,11 +49,11 @@ export function watchStore(assembly: Assembly): Scrubber {
     repair.begin();
   };
   backend.onFinding(found);
-  if (atStart.corruption?.kind === "contradicted") {
-    const finding = outvotedError();
+  const contradicted = (finding: CorruptionError): void => {
     storeHealth.contradicted(finding);
     found(finding);
-  }
+  };
+  if (atStart.corruption?.kind === "contradicted") contradicted(outvotedError());
   const repaired = (text: string, pages: readonly number[]): void => {
     logger.log("error", CALLER, text, { path: paths.storeFile, pages: pages.join() });
     recordCorruption(disk, paths, new Error(text));
@@ -89,7 +84,7 @@ export function watchStore(assembly: Assembly): Scrubber {
   metrics.collect("etcdx_store_checksums_complete", () => Number(backend.hasAllChecksums));
   metrics.collect("etcdx_scrub_overdue_seconds", () => scrubber.overdueMs / 1000);
   metrics.collect("etcdx_store_corrupt", () => Number(storeHealth.needsOperator));
-  return scrubber;
+  return { scrubber, contradicted };
 }
 
 /** The time in an ID repeats after 194 days, and that of a file changes when it is copied. The earlier one is right. */
@@ -101,7 +96,7 @@ function lastRejoinSeconds({ disk, paths, clock }: Assembly, { rejoinedIds }: Me
   return Math.min(nowSeconds - ageSeconds, Math.floor(writtenMs / 1000));
 }
 
-function storeRepair(assembly: Assembly): StoreRepair {
+function storeRepair(assembly: Assembly, { rejoinedIds }: MemberFiles): StoreRepair {
   const { config, member, state, peers, client, disk, paths, clock, logger } = assembly;
   const { memberId } = state.identity;
   const survey = async (): Promise<RepairView> => {
@@ -119,7 +114,10 @@ function storeRepair(assembly: Assembly): StoreRepair {
       members,
       isCorrupt,
       mayRejoin: config.rejoin,
-      rejoinedIds: readMemberFiles(disk, paths).rejoinedIds,
+      awaitsOperator:
+        member.storeHealth.condition.kind === "contradicted" &&
+        !readMemberFiles(disk, paths).isDiscarded,
+      rejoinedIds,
       unixSeconds: clock.unixMs() / 1000,
     };
   };
@@ -138,106 +136,4 @@ function storeRepair(assembly: Assembly): StoreRepair {
     timers: assembly.timers,
     logger,
   });
-}
-
-/** Compares the data of this member, while it leads, with that of the others. */
-export function corruptionCheck(assembly: Assembly): CorruptionCheck {
-  const { config, member, state, timers, logger } = assembly;
-  const { memberId } = state.identity;
-  const { corruptionChecks } = config;
-  const { comparesCompactions, compactionsMs } = corruptionChecks;
-  return new CorruptionCheck(
-    {
-      memberId,
-      isLeader: () => member.loop.isReadyLeader,
-      currentHash: () => currentHash(assembly),
-      compactionHashes: () => member.loop.store.compactionHashes(),
-      peerHashes: (revision) => peerHashes(assembly, revision),
-      raise: (id) => void raiseCorrupt(assembly, id),
-      timers,
-      logger,
-    },
-    { ...corruptionChecks, compactionsMs: comparesCompactions ? compactionsMs : 0 },
-  );
-}
-
-async function raiseCorrupt({ engines, member }: Assembly, id: bigint): Promise<void> {
-  if (engines.alarms.has(id, AlarmType.CORRUPT)) return;
-  const action = AlarmRequest_AlarmAction.ACTIVATE;
-  const request = { action, memberID: id, alarm: AlarmType.CORRUPT };
-  await proposeOwn(member.loop, "alarm", AlarmRequest.encode(request));
-}
-
-/** Stops this member for a repair if a majority has other data. Returns what ends the checks. */
-export function checkOwnHashes(assembly: Assembly): () => void {
-  const { config, member, state, timers, logger } = assembly;
-  const { memberId } = state.identity;
-  const { checksOwnHashes, compactionsMs } = config.corruptionChecks;
-  if (!checksOwnHashes || compactionsMs === 0) return () => {};
-  let isStopped = false;
-  const own = new OwnHashCheck({
-    memberId,
-    compactionHashes: () => member.loop.store.compactionHashes(),
-    peerHashes: (revision) => voterHashes(assembly, revision),
-    outvoted: (revision) => {
-      if (isStopped) return;
-      const finding = outvotedError(`its keys up to revision ${revision}`);
-      if (config.rejoin) return member.fail(finding);
-      const problem = finding.message;
-      logger.log("error", CALLER, "this member has different data; replace it", { problem });
-      raiseCorrupt(assembly, memberId).catch(assembly.failed);
-    },
-    logger,
-  });
-  const cancel = timers.every(compactionsMs, () => void own.check().catch(assembly.failed));
-  return () => {
-    isStopped = true;
-    cancel();
-  };
-}
-
-/** Other minor versions of etcd hash other rows of a compacted revision, so their members count as silent. */
-async function voterHashes(
-  { client, config, state }: Assembly,
-  revision: number,
-): Promise<PeerHash[]> {
-  const { clusterId, memberId } = state.identity;
-  const voters = state.membership.members().filter(({ isLearner }) => !isLearner);
-  if (!voters.some(({ id }) => id === memberId)) return [];
-  const question = { clusterId, revision, timeoutMs: config.requestTimeoutMs };
-  const ask = async ({ id, peerUrls }: Member): Promise<PeerHash> => {
-    const version = (await fetchVersions(client, peerUrls))?.server ?? "";
-    const isAlike = version.startsWith(`${withoutPatch(ETCD_VERSION)}.`);
-    return { id, hash: isAlike ? await fetchHash(client, peerUrls, question) : undefined };
-  };
-  return Promise.all(voters.filter(({ id }) => id !== memberId).map(ask));
-}
-
-/** The error if other members have different data at the same revision. */
-export async function initialCorruption(assembly: Assembly): Promise<string | undefined> {
-  const own = await currentHash(assembly);
-  if (own === undefined) return undefined;
-  const peers = await peerHashes(assembly, own.hashRevision);
-  if (!isContradicted(own, peers)) return undefined;
-  const id = assembly.state.identity.memberId.toString(16);
-  return `${id} found data inconsistency with peers; replace this member (etcdctl member remove, add)`;
-}
-
-function currentHash({ hashes }: Assembly): Promise<StoredHash | undefined> {
-  return new Promise((resolve) => {
-    hashes.ofRevision(0, { isOver: false, done: resolve, refused: () => resolve(undefined) });
-  });
-}
-
-function peerHashes(assembly: Assembly, revision: number): Promise<PeerHash[]> {
-  const { client, config, state } = assembly;
-  const { clusterId, memberId } = state.identity;
-  const others = state.membership.peersOf(memberId);
-  const question = { clusterId, revision, timeoutMs: config.requestTimeoutMs };
-  return Promise.all(
-    others.map(async ({ id, peerUrls }) => ({
-      id,
-      hash: await fetchHash(client, peerUrls, question),
-    })),
-  );
 }

@@ -15,6 +15,7 @@ import {
   readStore,
 } from "../../core/backend/index.ts";
 import { verifyPages, verifyStore } from "../../member/conversion/index.ts";
+import { choiceText } from "../../member/index.ts";
 import { CorruptDataDirError, type DataPaths, storeError } from "./data-dir.ts";
 
 /** A store's position in the WAL, its storage version and its members. */
@@ -86,15 +87,14 @@ export function corruptStoreError(
   if (isCorruptStore(error)) return error;
   const corruption = corruptionIn(error);
   if (corruption === undefined) return undefined;
+  const remedy = corruption.isOutvoted ? choiceText(paths.data) : remedyFor(corruption);
   corruption.report =
-    `the store ${paths.storeFile} is corrupt: ${corruption.message}; ${remedyFor(corruption)} (for details, run ` +
+    `the store ${paths.storeFile} is corrupt: ${corruption.message}; ${remedy} (for details, run ` +
     `etcdx util check --data-dir ${paths.data})`;
   return new CorruptDataDirError(corruption.report, { cause: corruption });
 }
 
-function remedyFor({ isDerived, isMismatch, isOutvoted }: CorruptionError): string {
-  if (isOutvoted)
-    return "unless it has --rejoin=false, the member replaces its data once all other members run";
+function remedyFor({ isDerived, isMismatch }: CorruptionError): string {
   const rejoin = "start the member with --rejoin to replace its data from the other members";
   if (isDerived && isMismatch) {
     return (

@@ -24,6 +24,7 @@ export function localData(
   const isReadable = stored !== undefined && stored !== "corrupt";
   const hasStore = stored === "corrupt" || (isReadable && stored.boundary.consistentIndex > 0);
   const state = (): LocalData["state"] => {
+    if (files.diverged !== undefined && files.isDiscarded) return "incomplete";
     if (corruption !== "none" || files.lostEntries !== undefined) return "incomplete";
     if (hasWal) return "intact";
     return hasStore ? "incomplete" : "empty";
@@ -37,6 +38,7 @@ export function localData(
   return {
     state: state(),
     isUnchecked: corruption === "reported",
+    diverged: files.isDiscarded ? undefined : files.diverged,
     identity,
     storedMemberIds: isReadable ? memberIdsIn(stored) : [],
     storedVoters: needsPeers ? otherVoters(stored, identity.memberId) : [],

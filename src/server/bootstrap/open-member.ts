@@ -167,6 +167,8 @@ async function perform(
 
 function refusal(paths: DataPaths, files: StartMarkers, marker: keyof StartMarkers): DataDirError {
   if (marker === "lostEntries") return new DataDirError(files.lostEntries);
+  if (marker === "diverged")
+    return new DataDirError(`${files.diverged}. A replacement of its data needs --rejoin`);
   const id = files.rejoining?.clusterId;
   const cluster = id === undefined ? "its cluster" : `cluster ${id.toString(16)}`;
   return new DataDirError(
@@ -250,6 +252,7 @@ async function begin(
   const first = await firstState(disk, paths, options);
   // It describes the WAL before this one.
   removeMemberFile(disk, paths, "origin");
+  forgetDifferences(disk, paths);
   forgetFailures(disk, paths);
   const opened = await withStore(disk, paths, options, first);
   const { memberId, clusterId } = opened.state.identity;
@@ -298,6 +301,7 @@ async function reopen(
       const ended = isAlone ? forceNewCluster(begun, backend, logger) : begun;
       if (isAlone) {
         removeMemberFile(disk, paths, "corrupt");
+        forgetDifferences(disk, paths);
         removeMemberFile(disk, paths, "lost-entries");
         removeMemberFile(disk, paths, "rejoining");
       }
@@ -336,6 +340,12 @@ async function withFounding(log: OpenedLog, options: OpenMemberOptions): Promise
 function forgetFailures(disk: Disk, paths: DataPaths): void {
   removeMemberFile(disk, paths, "corrupt");
   removeMemberFile(disk, paths, "running");
+}
+
+/** They concern a comparison with members whose data this one now has, or has left behind. */
+function forgetDifferences(disk: Disk, paths: DataPaths): void {
+  for (const name of ["diverged", "uncompared", "discarded"] as const)
+    removeMemberFile(disk, paths, name);
 }
 
 /** Opens or creates the store, and closes it again if the rest fails. */

@@ -135,7 +135,7 @@ export const otherFlags: readonly FlagRow[] = [
     "bool",
     "true",
     "features",
-    "After each compaction, compare this member's data with the others', and replace it if a majority has other data.",
+    "Compare this member's data with the others' at each start and regularly, and stop serving keys if it differs.",
     { isOwn: true, etcdDefault: "false" },
   ),
   row(
@@ -151,7 +151,7 @@ export const otherFlags: readonly FlagRow[] = [
     "duration",
     "1m",
     "features",
-    "Interval at which --compare-hashes and the gate CompactHashCheck look for a new compaction.",
+    "Interval between the comparisons of --compare-hashes and of the gate CompactHashCheck.",
   ),
   row(
     "compaction-batch-limit",

@@ -17,12 +17,8 @@ export { AppendMonitor } from "./append-monitor.ts";
 export { AutoCompaction } from "./auto-compaction.ts";
 export { ClusterVersionMonitor } from "./cluster-version.ts";
 export { compactionSchedule } from "./compaction-schedule.ts";
-export {
-  CorruptionCheck,
-  isContradicted,
-  type PeerHash,
-  WHOLE_CLUSTER,
-} from "./corruption-check.ts";
+export { type ComparedPeer, Comparison, type Finding } from "./comparison.ts";
+export { isContradicted, WHOLE_CLUSTER } from "./differing-members.ts";
 export { FilePurge, type LimitedFiles } from "./file-purge.ts";
 export { FileWatch } from "./file-watch.ts";
 export { largestFolders } from "./largest-folders.ts";
@@ -31,7 +27,6 @@ export { LearnerPromoter } from "./learner-promoter.ts";
 export { LeaseExpiry } from "./lease-expiry.ts";
 export { MainThreadLoad } from "./main-thread-load.ts";
 export { type Load, MemoryRelease } from "./memory-release.ts";
-export { OwnHashCheck } from "./own-hash-check.ts";
 export { PrefixCounter } from "./prefix-counter.ts";
 export { disarmRemovedMembers } from "./removed-member-alarms.ts";
 export { Scrubber } from "./scrubber.ts";

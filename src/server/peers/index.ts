@@ -46,6 +46,7 @@ export {
   fetchHash,
   fetchIsCorrupt,
   fetchLastBackup,
+  fetchPosition,
   fetchStrangersCluster,
   fetchTimeline,
   fetchVersions,

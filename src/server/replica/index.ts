@@ -38,6 +38,6 @@ export type {
 export { Slices, type Step } from "./slices.ts";
 export { snapshotFiles } from "./snapshot-files.ts";
 export type { SnapshotDependencies } from "./snapshot-work.ts";
-export type { StoreHealth } from "./store-health.ts";
+export { DISPUTED_TEXT, type StoreHealth } from "./store-health.ts";
 export { type Role, type Turn, TurnTimes } from "./turn-times.ts";
 export { type SendingObserver, WatchFanout } from "./watch-fanout.ts";

@@ -45,10 +45,10 @@ test("a contradiction outlasts the damage of a page, and ends only with the stor
     health.surveyed(false);
     expect(health).toMatchObject({ condition: { kind: "contradicted" }, servesKeys: false });
     expect(health.problem).toContain("other keys");
-    expect(() => health.rejectIfContradicted()).toThrow("other keys");
+    expect(() => health.rejectIfInDoubt()).toThrow("other keys");
   }
   health.replaced();
-  health.rejectIfContradicted();
+  health.rejectIfInDoubt();
   expect([health.condition.kind, health.servesKeys, health.problem]).toEqual([
     "intact",
     true,

@@ -3,15 +3,16 @@
 // Whether a member's store can be trusted, and for what. Everything that serves, copies or reports the
 // store asks this object.
 //
-// | Condition      | Evidence                           | Requests for keys         | Backups, Raft snapshots   | Ends                   |
-// |----------------|------------------------------------|---------------------------|---------------------------|------------------------|
-// | `intact`       |                                    | are served                | are made                  |                        |
-// | `unreadable`   | an I/O error, which proves nothing | fail at the page          | fail at the page          | after `DISK_ERROR_MS`  |
-// | `damaged`      | a page that fails its check        | fail at the page          | fail at the page          | when the page is free  |
-// | `contradicted` | a majority has other keys          | are all rejected          | are refused               | with a new store       |
+// | Condition      | Evidence                           | Requests for keys         | Backups, Raft snapshots   | Ends                    |
+// |----------------|------------------------------------|---------------------------|---------------------------|-------------------------|
+// | `intact`       |                                    | are served                | are made                  |                         |
+// | `unreadable`   | an I/O error, which proves nothing | fail at the page          | fail at the page          | after `DISK_ERROR_MS`   |
+// | `damaged`      | a page that fails its check        | fail at the page          | fail at the page          | when the page is free   |
+// | `disputed`     | another member has other keys      | are all rejected          | are refused               | when a majority decides |
+// | `contradicted` | a majority has other keys          | are all rejected          | are refused               | with a new store        |
 //
 // Each read verifies its pages, so the first three conditions need no refusal. Nothing shows which keys of
-// a contradicted store are wrong, and a copy of it would pass every check.
+// a disputed or contradicted store are wrong, and a copy of it would pass every check.
 
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
@@ -27,9 +28,11 @@ const LOG_INTERVAL_MS = 60_000;
 /** An I/O error may be transient, so it counts only for this long after the read. */
 const DISK_ERROR_MS = 60_000;
 const FAILING_TEXT = "requests fail because the store is corrupt; the other members can serve them";
+export const DISPUTED_TEXT =
+  "its keys differ from those of another member, and no majority has decided whose are right";
 
 export type StoreCondition =
-  | { readonly kind: "intact" | "unreadable"; readonly finding?: undefined }
+  | { readonly kind: "intact" | "unreadable" | "disputed"; readonly finding?: undefined }
   | { readonly kind: "damaged" | "contradicted"; readonly finding: CorruptionError };
 
 export class StoreHealth {
@@ -40,6 +43,10 @@ export class StoreHealth {
   readonly #clock: Clock;
   readonly #logger: Logger;
   #contradiction: CorruptionError | undefined;
+  /** Set and cleared by the comparison with the other members. */
+  isDisputed = false;
+  /** The last revision at which this run has found a majority with the same hash. */
+  equalRevision = 0;
   /** Whether a request has failed since the store was last intact. */
   #hasFailedRequest = false;
   #canOthersServe = false;
@@ -58,23 +65,29 @@ export class StoreHealth {
     if (this.#contradiction) return { kind: "contradicted", finding: this.#contradiction };
     const { finding } = this.#pages;
     if (finding !== undefined) return { kind: "damaged", finding };
+    if (this.isDisputed) return { kind: "disputed" };
     const isRecent = this.#clock.monotonicMs() - this.#diskErrorMs < DISK_ERROR_MS;
     return { kind: isRecent ? "unreadable" : "intact" };
   }
 
+  /** Why any key may be wrong, if one may. */
+  get #doubt(): string | undefined {
+    if (this.#contradiction) return this.#contradiction.report ?? this.#contradiction.message;
+    return this.isDisputed ? DISPUTED_TEXT : undefined;
+  }
+
   get servesKeys(): boolean {
-    return this.#contradiction === undefined;
+    return this.#doubt === undefined;
   }
 
   /** Must precede each copy of the store. */
-  rejectIfContradicted(): void {
-    if (this.#contradiction)
-      throw new Error(`this member makes no copy of its store: ${this.#contradiction.message}`);
+  rejectIfInDoubt(): void {
+    if (this.#doubt) throw new Error(`this member makes no copy of its store: ${this.#doubt}`);
   }
 
   /** Why clients should use another member, if they should. */
   get problem(): string | undefined {
-    if (this.#contradiction) return `requests fail at this member: ${this.#contradiction.message}`;
+    if (this.#doubt) return `requests fail at this member: ${this.#doubt}`;
     return this.#hasFailedRequest && this.#canOthersServe ? FAILING_TEXT : undefined;
   }
 

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // @module-tag thorough
 
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
+import { utilProgram } from "../../../src/commands/util/index.ts";
+import { runOwn } from "../../integration/commands/run-ctl.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { etcdxCommand, genuineCommand } from "../../support/harness/server-command.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
 test.each([genuineCommand() ?? []].flat())(
-  "--compare-hashes: a member with a value that $name has damaged is repaired without an alarm",
+  "--compare-hashes: a member with a value that $name has damaged serves no keys, and keeps them until the operator agrees",
   async (etcd) => {
     const args = [
       "--compact-hash-check-time=500ms",
@@ -34,25 +36,19 @@ test.each([genuineCommand() ?? []].flat())(
       readFileSync(database, "latin1").replaceAll("VALUE-1000", "VALUE-9000"),
       "latin1",
     );
-    const member = await cluster.run(2);
-    expect(await valueAt(2)).toBe("VALUE-9000");
-
-    await cluster.ask(0, (client) =>
-      client.unary(KVService.compact, { revision: 2, physical: true }),
-    );
-    expect((await member.exited()).code).toBe(1);
-    expect(member.log).toContain("differ from those of a majority");
-
-    // It cannot rejoin while another member is down, and the quorum needs its vote.
-    await cluster.kill(1);
     await cluster.begin(2, [
       `--backup-dir=${tempDir()}`,
       "--backup-interval=5s",
       "--log-level=info",
     ]);
+    await damaged.process?.logged("ready to serve client requests");
+    expect(await valueAt(2).catch(String)).toContain("cannot read the data");
+    expect(damaged.process?.log).toContain(`etcdx util rejoin --data-dir ${damaged.dataDir}`);
+
+    // The quorum needs its vote while another member is down.
+    await cluster.kill(1);
     const put = () => cluster.ask(0, (client) => client.unary(KVService.put, { key: "other" }));
     await cluster.until("quorum", put);
-    await expect.poll(() => valueAt(2).catch(String)).toContain("cannot read the data");
     const health = async () => (await fetch(`http://${cluster.endpoints[2]}/health`)).text();
     await expect.poll(health).toContain("differ from those of a majority");
     const logged = (text: RegExp) =>
@@ -77,6 +73,14 @@ test.each([genuineCommand() ?? []].flat())(
     });
     await cluster.run(1);
     expect(await valueAt(1)).toBe("VALUE-1000");
+    const rejoin = (at: number) =>
+      runOwn(utilProgram, ["rejoin", `--data-dir=${cluster.member(at).dataDir}`]);
+    expect(existsSync(join(damaged.dataDir, "member/previous"))).toBe(false);
+    expect(await rejoin(1)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("no majority"),
+    });
+    expect((await rejoin(2)).code).toBe(0);
     await cluster.until("exit", async () => damaged.process?.hasExited || undefined);
 
     await cluster.run(2);

@@ -32,17 +32,22 @@ function* firstViews(): Generator<View> {
   for (const mode of ["rejoin", "alone", "forced"] as const)
     for (const lostEntries of [undefined, "too old"])
       for (const rejoining of [undefined, { clusterId: 1n }])
-        for (const hasWal of [true, false]) {
-          const files = { lostEntries, rejoining };
-          yield { mode, files, hasWal, corruption: "none", last: { kind: "began" } };
-        }
+        for (const diverged of [undefined, "later writes"])
+          for (const isDiscarded of [true, false])
+            for (const hasWal of [true, false]) {
+              const files = { lostEntries, rejoining, diverged, isDiscarded };
+              yield { mode, files, hasWal, corruption: "none", last: { kind: "began" } };
+            }
 }
 
 /** The results of a step, apart from a member that has opened. */
 function outcomesOf(step: Step, before: readonly Step[]): StartOutcome<DataFault>[] {
   if (step.kind === "askPeers") return [{ kind: "mayResume" }];
+  // Only the first attempt reads the marker of a contradiction, which allows no rebuild.
   if (step.kind === "open")
-    return FAULTS.map((fault) => ({ kind: "notOpened", attempt: step.attempt, fault }));
+    return FAULTS.filter(({ kind }) => kind !== "contradicted" || step.attempt === "first").map(
+      (fault) => ({ kind: "notOpened", attempt: step.attempt, fault }),
+    );
   if (step.kind === "rebuild")
     return [{ kind: "rebuilt" }, { kind: "notRebuilt", fault: step.fault }];
   if (step.kind !== "correct") return [];
@@ -56,13 +61,18 @@ function violationOf({ mode, files, hasWal }: View, step: Step, before: readonly
   const asked = before.flatMap((each) => (each.kind === "askPeers" ? each.corruption : []));
   const mayVote = step.kind === "open" || step.kind === "create";
   const tolerated = step.kind === "open" && step.attempt === "tolerant" ? step.fault : undefined;
-  const isLastResort = step.kind === "correct" || tolerated !== undefined;
+  const awaitsOperator = tolerated?.kind === "contradicted" && !files.isDiscarded;
+  const isLastResort = step.kind === "correct" || (tolerated !== undefined && !awaitsOperator);
   const invariants = {
     "never ends": before.length > STEPS_MAX,
     "votes without entries that it has acknowledged":
       mayVote && files.lostEntries !== undefined && mode !== "forced",
     "votes under an ID that may have been replaced":
       mayVote && (mode === "rejoin" ? asked.length === 0 : mode === "alone" && !!files.rejoining),
+    "takes part with writes that its leader lacks":
+      mayVote && files.diverged !== undefined && mode !== "forced",
+    "gives up contradicted keys by itself":
+      step.kind === "askPeers" && step.fault?.kind === "contradicted" && !files.isDiscarded,
     "creates a WAL beside its own": step.kind === "create" && hasWal,
     "asks its peers without --rejoin": step.kind === "askPeers" && mode !== "rejoin",
     "rebuilds a contradicted store from its own files":
@@ -102,7 +112,12 @@ test("every start ends, and keeps the invariants at each step", () => {
 
 test("a damaged page is served only after every repair has failed", () => {
   const fault: DataFault = { kind: "damaged", page: 7 };
-  const files = { lostEntries: undefined, rejoining: undefined };
+  const files = {
+    lostEntries: undefined,
+    rejoining: undefined,
+    diverged: undefined,
+    isDiscarded: false,
+  };
   let view: View = {
     mode: "rejoin",
     files,
@@ -139,6 +154,14 @@ test.each<[string, Rule]>([
   [
     "votes without entries",
     (view) => nextStartStep({ ...view, files: { ...view.files, lostEntries: undefined } }),
+  ],
+  [
+    "takes part with writes",
+    (view) => nextStartStep({ ...view, files: { ...view.files, diverged: undefined } }),
+  ],
+  [
+    "gives up contradicted keys",
+    (view) => nextStartStep({ ...view, files: { ...view.files, isDiscarded: true } }),
   ],
   [
     "keeps a corrupt store",

@@ -34,7 +34,8 @@ export const list = command({
 s3:// URL, the newest first. The timeline of each begins with its cluster ID.
 
 The state is ok, upload pending, superseded (an earlier timeline with the same cluster ID), no record
-(such as a copy), truncated or unreadable. snapshot status verifies a file.
+(such as a copy), contradicted (a majority had other keys than its member), truncated or unreadable.
+snapshot status verifies a file.
 
 With an archive, every point from a backup to the one in the last column can be restored, provided
 that the segments are intact. For the files of etcdx backup, standard error also has the end and the
@@ -87,6 +88,7 @@ function coverageLines({ timeline, end, gaps, highestRevision, isRecorded }: Cov
 
 interface Listed extends BackupInfo {
   readonly timeline: string | undefined;
+  readonly isContradicted: boolean;
   /** The end of its chain; undefined if the archive does not continue it. */
   readonly window: { readonly revision: number; readonly unixMs: number } | undefined;
 }
@@ -97,7 +99,8 @@ function listed({ backups, bases }: Catalog): Listed[] {
     const base = byPath.get(backup.path);
     const window =
       base && base.window.index > base.index && !isTruncated(backup) ? base.window : undefined;
-    return { ...backup, window, timeline: backup.record?.timeline ?? base?.timeline };
+    const timeline = backup.record?.timeline ?? base?.timeline;
+    return { ...backup, window, timeline, isContradicted: base?.contradiction !== undefined };
   });
 }
 
@@ -109,6 +112,7 @@ function stateOf(backup: Listed): string {
   const { path, revision, record, timeline } = backup;
   if (revision === undefined) return "unreadable";
   if (isTruncated(backup)) return "truncated";
+  if (backup.isContradicted) return "contradicted";
   if (record === undefined) return isBucketUrl(path) && timeline !== undefined ? "ok" : "no record";
   if (record.isSuperseded) return "superseded";
   return record.isUploadPending ? "upload pending" : "ok";

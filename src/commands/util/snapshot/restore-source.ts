@@ -8,8 +8,8 @@ import { counted } from "../../../base/counted.ts";
 import type { ChosenBackup } from "../../../cli/util/chosen-backup.ts";
 import { bumpAbove, type RestoreRequest } from "../../../offline/restore.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
-import { archiveDirectory, segmentAt } from "../../../recovery/files/index.ts";
-import { backupsNextTo, describeBackup } from "../../../recovery/read/backups.ts";
+import { archiveDirectory, contradictedText, segmentAt } from "../../../recovery/files/index.ts";
+import { backupsNextTo, describeBackup, markBeside } from "../../../recovery/read/backups.ts";
 import type { Catalog } from "../../../recovery/read/catalog.ts";
 import type { ChosenTimeline } from "../../../recovery/read/choose-timeline.ts";
 import { hasAuthentication, isRecordedTerm } from "../../../recovery/read/recorded.ts";
@@ -45,9 +45,13 @@ export function sourceReport(
       0,
       ...backupsNextTo(disk, snapshot).map(({ revision = 0 }) => revision),
     );
+    const mark = markBeside(disk, backup);
     return {
       lines: [sourceText(backup)],
-      doubts: reusedRevisions(request, backup.revision, highest),
+      doubts: [
+        ...(mark ? [contradictedText(snapshot, mark)] : []),
+        ...reusedRevisions(request, backup.revision, highest),
+      ],
     };
   }
   const { catalog, path, point } = chosen;

@@ -6,6 +6,7 @@
 // etcd or the next start can continue with the directory. Nothing is deleted.
 
 import type { Disk } from "../../../base/contracts/disk.ts";
+import { markTakenOver } from "../../../member/index.ts";
 import type { DataPaths } from "../data-dir.ts";
 import { currentState } from "./current-state.ts";
 import { importDatabase, type TakeoverDependencies } from "./import-database.ts";
@@ -51,6 +52,8 @@ export async function takeOverGoDirectory(
     const text = "the store does not match the WAL and is replaced by the database of Go etcd";
     logger.log("warn", CALLER, text, { path: moveAside(disk, paths, paths.store, "stale") });
   }
+  // No checksum has covered these keys so far.
+  markTakenOver(disk, paths);
   disk.rename(importing, paths.store);
   disk.syncDirectory(paths.snap);
   logger.log("info", CALLER, "the database of Go etcd is no longer used and can be deleted", {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { rpcErrors } from "../../../api/rpc-errors.ts";
+import { type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import { RANDOM_BOUND_MAX, type Random } from "../../../base/contracts/random.ts";
 import { heldWatch } from "../../../base/failpoint.ts";
 import type { WatchHub } from "../../../core/mvcc/watch/index.ts";
@@ -109,10 +109,14 @@ export class WatchService {
       if (session.sendPosition()) this.#awaitPosition.delete(session);
   }
 
+  failAll(error: RpcError): void {
+    for (const session of [...this.#sessions]) session.fail(error);
+  }
+
   /** The member stops: all streams end, and new ones are refused. */
   stop(): void {
     this.#stopped = true;
-    for (const session of [...this.#sessions]) session.fail(rpcErrors.stopped);
+    this.failAll(rpcErrors.stopped);
   }
 
   get isStopped(): boolean {

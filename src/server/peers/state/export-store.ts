@@ -22,7 +22,7 @@ export function storeExporter(
   commit?: () => Promise<void>,
 ) => Promise<StateStream & { readonly revision: number }> {
   return async (wanted = "database", recipients = [], commit = () => member.commitStore()) => {
-    member.storeHealth.rejectIfContradicted();
+    member.storeHealth.rejectIfInDoubt();
     await commit();
     // The receiver of a database builds its own index; this one may not have been checked yet.
     const form = backend.hasAllChecksums ? wanted : "database";

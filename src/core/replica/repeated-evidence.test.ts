@@ -2,14 +2,14 @@
 
 import { expect, test } from "vitest";
 import { createMessage, type Message, MessageType } from "../raft/index.ts";
-import { LostEntries } from "./lost-entries.ts";
+import { RepeatedEvidence } from "./repeated-evidence.ts";
 
 function heartbeat(from: bigint, term: number): Message {
   return createMessage({ type: MessageType.MsgHeartbeat, from, to: 1n, term, commit: 99 });
 }
 
 test("entries are lost when one leader insists, not when single messages say so", () => {
-  const lost = new LostEntries();
+  const lost = new RepeatedEvidence(MessageType.MsgHeartbeat);
   const said = [heartbeat(2n, 5), heartbeat(3n, 5), heartbeat(2n, 5), heartbeat(2n, 6)];
   expect(said.map((message) => lost.isCertain(message))).toEqual([false, false, false, false]);
   expect(lost.isCertain(heartbeat(2n, 6))).toBe(false);

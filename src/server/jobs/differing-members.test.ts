@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import type { StoredHash } from "../../core/mvcc/index.ts";
-import { differingMembers, type PeerHash, WHOLE_CLUSTER } from "./corruption-check.ts";
+import { differingMembers, type PeerHash, WHOLE_CLUSTER } from "./differing-members.ts";
 
 const stored = (hash: number, compactRevision = 5): StoredHash => ({
   kind: "hash",
