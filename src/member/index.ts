@@ -30,6 +30,7 @@ export {
   markDiverged,
   markForced,
   markLostEntries,
+  markOutdated,
   markRejoining,
   markRunning,
   markTakenOver,

@@ -35,6 +35,7 @@ test("the files of 0.11.0 keep their meaning", () => {
   expect(readMemberFiles(disk, PLACE)).toEqual({
     lostEntries: "the data is too old",
     diverged: undefined,
+    outdated: undefined,
     isDiscarded: false,
     uncompared: undefined,
     rejoining: { clusterId: 0xc1n },

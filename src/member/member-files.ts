@@ -11,6 +11,7 @@
 // |-------------------|-------------------------------------------------------------------------|
 // | `lost-entries`    | a message                                                               |
 // | `diverged`        | a message                                                               |
+// | `outdated`        | a message                                                               |
 // | `discarded`       | its existence, so that any user can write it                            |
 // | `uncompared`      | `DISPUTED`, or another sentence                                         |
 // | `rejoining`       | the sentence of `rejoinSentence`                                        |
@@ -74,6 +75,7 @@ export interface CorruptionRecord {
 export type MemberFile =
   | "lost-entries"
   | "diverged"
+  | "outdated"
   | "discarded"
   | "uncompared"
   | "rejoining"
@@ -121,6 +123,7 @@ export function readMemberFiles(disk: Disk, place: Place, { isLenient = false } 
   return {
     lostEntries: read("lost-entries")?.trim(),
     diverged: read("diverged")?.trim(),
+    outdated: read("outdated")?.trim(),
     isDiscarded: stat("discarded") !== undefined,
     uncompared:
       uncompared === undefined ? undefined : uncompared === DISPUTED ? "disputed" : "takenOver",
@@ -191,6 +194,10 @@ export function markLostEntries(disk: Disk, place: Place, reason: string): void 
 /** The first reason stays. */
 export function markDiverged(disk: Disk, place: Place, reason: string): void {
   writeOnce(disk, place, "diverged", reason);
+}
+
+export function markOutdated(disk: Disk, place: Place, reason: string): void {
+  writeOnce(disk, place, "outdated", reason);
 }
 
 export function markDiscarded(disk: Disk, place: Place): void {

@@ -95,10 +95,10 @@ function resume<Fault extends DataFault>(
   { mode, files, hasWal }: StartView<Fault>,
   mayRejoin: boolean,
 ): StartStep<Fault> {
-  if (mode !== "forced" && files.lostEntries !== undefined)
-    return { kind: "refuse", marker: "lostEntries" };
-  if (mode !== "forced" && files.diverged !== undefined)
-    return { kind: "refuse", marker: "diverged" };
+  const marker = (["lostEntries", "diverged", "outdated"] as const).find(
+    (name) => files[name] !== undefined,
+  );
+  if (mode !== "forced" && marker !== undefined) return { kind: "refuse", marker };
   // With `--rejoin` this marker stays until the member serves: the removal of its ID may be in flight.
   if (mode === "alone" && files.rejoining !== undefined)
     return { kind: "refuse", marker: "rejoining" };

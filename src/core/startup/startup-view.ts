@@ -13,6 +13,8 @@ export interface StartMarkers {
   readonly lostEntries: string | undefined;
   /** Says why, if the member must keep its data and take no part: it may have the only copy of some writes. */
   readonly diverged: string | undefined;
+  /** Says why, if the backups have writes that the log lacks. Another run would archive its own entries in their place. */
+  readonly outdated: string | undefined;
   /** Present once the member has begun to give up its ID. Earlier releases recorded no cluster ID. */
   readonly rejoining: { readonly clusterId: bigint | undefined } | undefined;
 }

@@ -31,6 +31,8 @@ import type { TimelineFile } from "./timeline-file.ts";
 const CALLER = "save/member-timeline.ts";
 /** The bucket's evidence is awaited this long. After that it only holds up the uploads. */
 const BUCKET_MS_MAX = 5000;
+/** How long a start waits for evidence of later writes. That includes starting two processes on a busy machine. */
+const START_MS_MAX = 10_000;
 /** A member that cannot compute the ID waits this long for a peer that knows it. */
 const PEERS_MS_MAX = 10_000;
 
@@ -97,7 +99,7 @@ export class MemberTimeline {
     const checks = [continuesDirectory, continuesBucket].map(async (continues) => {
       if ((await continues?.(timeline)) === false) isProven = true;
     });
-    await settlesWithin(timers, Promise.allSettled(checks), BUCKET_MS_MAX);
+    await settlesWithin(timers, Promise.allSettled(checks), START_MS_MAX);
     return isProven;
   }
 

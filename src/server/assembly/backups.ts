@@ -2,6 +2,7 @@
 
 import { AlarmType } from "../../api/gen/etcdserverpb.ts";
 import type { Position } from "../../core/archive/index.ts";
+import { markOutdated } from "../../member/index.ts";
 import type { BackupConfig } from "../../recovery/files/index.ts";
 import { BackupJobs } from "../../recovery/save/index.ts";
 import { WHOLE_CLUSTER } from "../jobs/index.ts";
@@ -63,17 +64,20 @@ export function memberBackupJobs(parts: Parts, config: BackupConfig): BackupJobs
 export async function rejectOldStore({
   config,
   backups,
+  disk,
   paths,
 }: MemberBase & { readonly backups: BackupJobs | undefined }): Promise<void> {
   // A forced start is deliberate, and without syncs every power failure loses writes.
   const isWaived =
     config.bootstrapsDespiteBackups || config.forceNewCluster || config.unsafeNoFsync;
   if (!config.rejoin || isWaived || !(await backups?.hasLaterWrites())) return;
-  throw new Error(
+  const error = new Error(
     `--backup-dir or --backup-to has writes of this cluster that ${paths.data} lacks, so that directory is an ` +
       "older copy, or a copy of this cluster has used the same backups: check which volume is mounted, or restore " +
-      "the backups. To go on without those writes, start once with --bootstrap-despite-backups",
+      "the backups. To go on without those writes, start each member once with --bootstrap-despite-backups",
   );
+  markOutdated(disk, paths, error.message);
+  throw error;
 }
 
 function otherMemberIds({ state }: Parts): bigint[] {

@@ -19,7 +19,7 @@ export function stopAsDiverged({ disk, paths, member }: MemberBase, cause: strin
 export function stopForOtherLog(base: MemberBase, leader: bigint, index: number): void {
   stopAsDiverged(
     base,
-    `the leader ${leader.toString(16)} lacks writes that this member has committed: their logs differ at entry ` +
+    `the leader ${leader.toString(16)} lacks writes that this member has committed: their histories differ at entry ` +
       `${index}, as when the disks of other members return from older copies. This member may have the only copy`,
   );
 }

@@ -166,7 +166,7 @@ async function perform(
 }
 
 function refusal(paths: DataPaths, files: StartMarkers, marker: keyof StartMarkers): DataDirError {
-  if (marker === "lostEntries") return new DataDirError(files.lostEntries);
+  if (marker === "lostEntries" || marker === "outdated") return new DataDirError(files[marker]);
   if (marker === "diverged")
     return new DataDirError(`${files.diverged}. A replacement of its data needs --rejoin`);
   const id = files.rejoining?.clusterId;
@@ -342,9 +342,9 @@ function forgetFailures(disk: Disk, paths: DataPaths): void {
   removeMemberFile(disk, paths, "running");
 }
 
-/** They concern a comparison with members whose data this one now has, or has left behind. */
+/** They concern data that this member has replaced, or members that it has left behind. */
 function forgetDifferences(disk: Disk, paths: DataPaths): void {
-  for (const name of ["diverged", "uncompared", "discarded"] as const)
+  for (const name of ["diverged", "outdated", "uncompared", "discarded"] as const)
     removeMemberFile(disk, paths, name);
 }
 

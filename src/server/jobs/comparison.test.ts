@@ -143,3 +143,16 @@ test("a leader with another log is found also after Raft has appended to it", as
   await comparison.round();
   expect([seen.otherLogs, comparison.hasFoundCluster]).toEqual([1, false]);
 });
+
+test.each([
+  [1, { otherLogs: 0, verdicts: ["contradicted by position"] }],
+  [undefined, { otherLogs: 1, verdicts: [] }],
+])(
+  "a starting member with other keys takes part only if the entry %s is shared",
+  async (entry, result) => {
+    const peer = { hash: 1, write: 2, entry };
+    const { comparison, seen } = compared([peer, { ...peer, isLeader: true }]);
+    await comparison.compareStart();
+    expect(seen).toMatchObject(result);
+  },
+);

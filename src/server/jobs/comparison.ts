@@ -85,6 +85,9 @@ export interface ComparisonOptions {
 interface Witness {
   readonly peer: ComparedPeer;
   readonly result: PeerResult | "noWitness";
+  /** Whether both still have the entry at which they were compared. */
+  readonly sharesEntry?: boolean;
+  readonly isLeader?: boolean;
 }
 
 export class Comparison {
@@ -113,7 +116,13 @@ export class Comparison {
       const seen = (report: PositionReport): void => {
         this.hasFoundCluster ||= report.isServing;
       };
-      this.#judge(await this.#comparePositions(own, seen), own.revision, false);
+      const witnesses = await this.#comparePositions(own, seen);
+      const leader = witnesses.find(({ isLeader }) => isLeader);
+      // Its log may be another one too, with which it could win an election and stop all the others.
+      const mayHaveOtherLog = leader !== undefined && !witnesses.some((it) => it.sharesEntry);
+      if (mayHaveOtherLog && verdictAmong(witnesses) === "contradicted" && !this.#isStopped)
+        this.#options.hasOtherLog(leader.peer.id, own.index);
+      else this.#judge(witnesses, own.revision, false);
     });
   }
 
@@ -185,12 +194,15 @@ export class Comparison {
       const report = peer.isVoter ? await peer.position(own) : undefined;
       if (report === undefined || this.#isStopped) return { peer, result: undefined };
       const point = commonPoint(own, report);
-      const difference = differenceOf({ ...own, ...member.sampleAt(point) }, report);
+      const sample = member.sampleAt(point);
+      const difference = differenceOf({ ...own, ...sample }, report);
       if (difference === "log" && report.isLeader) hasOtherLog(peer.id, point.index);
       if (difference === "log") return { peer, result: "noWitness" };
       seen?.(report);
       if (report.isContradicted) return { peer, result: "noWitness" };
-      return { peer, result: difference === undefined ? "same" : OTHER_POSITION };
+      const sharesEntry = sample.entry !== undefined && report.entry !== undefined;
+      const result = difference === undefined ? "same" : OTHER_POSITION;
+      return { peer, result, sharesEntry, isLeader: report.isLeader };
     };
     return Promise.all(peers().map(ask));
   }
@@ -257,10 +269,7 @@ export class Comparison {
 
   #judge(witnesses: readonly Witness[], revision: number, isOfHashes: boolean): void {
     if (this.#isStopped || !this.#options.member.judgesItself()) return;
-    const results = witnesses
-      .filter(({ peer }) => peer.isVoter)
-      .map(({ result }) => (result === "noWitness" ? undefined : result));
-    this.#options.judged({ verdict: verdictOf(results), revision, isOfHashes });
+    this.#options.judged({ verdict: verdictAmong(witnesses), revision, isOfHashes });
   }
 
   #raiseAlarms(own: StoredHash, peers: readonly PeerHash[]): void {
@@ -275,6 +284,11 @@ export class Comparison {
       raise(id);
     }
   }
+}
+
+function verdictAmong(witnesses: readonly Witness[]): Verdict {
+  const voters = witnesses.filter(({ peer }) => peer.isVoter);
+  return verdictOf(voters.map(({ result }) => (result === "noWitness" ? undefined : result)));
 }
 
 function resultOf(own: StoredHash, other: StoredHash | undefined): PeerResult {

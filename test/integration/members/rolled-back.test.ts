@@ -3,7 +3,7 @@
 //
 // Members whose disks return from older copies.
 
-import { cpSync, existsSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { utilProgram } from "../../../src/commands/util/index.ts";
@@ -89,7 +89,6 @@ test("a member serves no older copy while its backups have later writes", async 
   await cluster.ask(0, (client) => put(client, "paid"));
   await cluster.kill(0, "SIGTERM");
   rollBack();
-  const segments = readdirSync(join(backups, "archive"));
 
   for (const _start of [1, 2]) {
     await cluster.begin(0);
@@ -98,7 +97,10 @@ test("a member serves no older copy while its backups have later writes", async 
     expect(refused?.log).toMatch(/older copy.*--bootstrap-despite-backups/);
     expect(refused?.log).not.toContain("ready to serve");
   }
-  expect(readdirSync(join(backups, "archive"))).toEqual(segments);
+  const output = join(tempDir(), "restored.db");
+  const restore = ["snapshot", "restore", `--from=${backups}`, "--to=latest", `--output=${output}`];
+  await runOwn(utilProgram, restore);
+  expect(readFileSync(output, "latin1")).toContain("paid");
   await cluster.begin(0, ["--bootstrap-despite-backups"]);
   expect(await cluster.until("keys", () => cluster.ask(0, storedKeys))).toEqual(new Set());
 });

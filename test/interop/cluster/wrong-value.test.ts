@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // @module-tag consensus
 
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
@@ -68,12 +68,14 @@ test.runIf(etcd && orLeftOut(findRclone() !== undefined, NO_RCLONE))(
     await cluster.member(0).process?.logged("uploaded a backup");
     await cluster.kill(0, "SIGTERM");
     await cluster.begin(0, flags);
-    await expect.poll(() => s3.keys(BUCKET).join()).toContain("contradicted_");
+    await expect
+      .poll(() => readdirSync(s3.pathOf(`${BUCKET}/.records`)).join())
+      .toContain("contradicted_");
 
     const util = (...words: string[]) =>
       runOther(ETCDX, ["util", "snapshot", ...words], { environment: s3.environment });
     const restore = (...words: string[]) =>
-      util("restore", ...words, `--output=${join(tempDir(), "result.db")}`);
+      util("restore", ...words, `--data-dir=${join(tempDir(), "restored")}`);
     const [{ path, state }] = JSON.parse((await util("list", directory, "-w", "json")).stdout);
     expect(state).toBe("contradicted");
     const sources = [[path], [`--from=${BUCKET}`], [`--from=${directory}`, "--to=2"]];

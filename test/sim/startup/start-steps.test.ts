@@ -32,10 +32,10 @@ function* firstViews(): Generator<View> {
   for (const mode of ["rejoin", "alone", "forced"] as const)
     for (const lostEntries of [undefined, "too old"])
       for (const rejoining of [undefined, { clusterId: 1n }])
-        for (const diverged of [undefined, "later writes"])
+        for (const [diverged, outdated] of [[], ["later writes"], [undefined, "later backups"]])
           for (const isDiscarded of [true, false])
             for (const hasWal of [true, false]) {
-              const files = { lostEntries, rejoining, diverged, isDiscarded };
+              const files = { lostEntries, rejoining, diverged, outdated, isDiscarded };
               yield { mode, files, hasWal, corruption: "none", last: { kind: "began" } };
             }
 }
@@ -71,6 +71,8 @@ function violationOf({ mode, files, hasWal }: View, step: Step, before: readonly
       mayVote && (mode === "rejoin" ? asked.length === 0 : mode === "alone" && !!files.rejoining),
     "takes part with writes that its leader lacks":
       mayVote && files.diverged !== undefined && mode !== "forced",
+    "runs although its backups have later writes":
+      mayVote && files.outdated !== undefined && mode !== "forced",
     "gives up contradicted keys by itself":
       step.kind === "askPeers" && step.fault?.kind === "contradicted" && !files.isDiscarded,
     "creates a WAL beside its own": step.kind === "create" && hasWal,
@@ -116,6 +118,7 @@ test("a damaged page is served only after every repair has failed", () => {
     lostEntries: undefined,
     rejoining: undefined,
     diverged: undefined,
+    outdated: undefined,
     isDiscarded: false,
   };
   let view: View = {
