@@ -51,7 +51,9 @@ record plain "${audit[@]}"
 if has --archive-interval; then
   cp -a plain wiped
   rm -rf n1
-  serve --backup-dir wiped --backup-interval 3s --backup-keep 0 --archive --archive-interval 1s
+  despite=()
+  has --bootstrap-despite-backups && despite=(--bootstrap-despite-backups)
+  serve --backup-dir wiped --backup-interval 3s --backup-keep 0 --archive --archive-interval 1s "${despite[@]}"
   eventually "grep 'made a backup' n1.log"
   change wiped
   expect wiped

@@ -34,9 +34,13 @@ voter=$PID
 eventually "ctl endpoint health"
 puts copied/
 observe
+# The observer deletes the file as soon as it is up to date, which can be before the kill. A link keeps it.
+until [ -e observer/member/observer-snapshots ]; do kill -0 "$PID"; done
+ln observer/member/observer-snapshots .
 eventually "grep 'applied snapshot' observer.log"
 kill -KILL "$PID"
 wait "$PID" || true
+[ -e observer/member/observer-snapshots ] || mv observer-snapshots observer/member/
 hash_of "$CLIENT_1" >hash
 ctl member update observer --peer-urls unix://observer:2380
 PID=$voter
