@@ -8,7 +8,7 @@ import { FILE_MODE } from "../../base/file-modes.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { BucketFailure, CorruptFile } from "../../member/conversion/errors.ts";
 import { compressionOf, isEncryptedFile } from "../files/index.ts";
-import { chunksOf, unpacked } from "./unpacking.ts";
+import { chunksOf, UNPACKED_FORMATS, unpacked } from "./unpacking.ts";
 
 /** Of an unpacked snapshot. etcd suggests at most 8 GiB. */
 const UNPACKED_BYTES_MAX = 256 * 1024 ** 3;
@@ -62,7 +62,7 @@ export function needsCopy(disk: Disk, path: string): boolean {
 
 function readableCompression(file: DiskFile) {
   const name = compressionOf(file)?.name;
-  return name === "gzip" || name === "zip" || name === "zstd" ? name : undefined;
+  return UNPACKED_FORMATS.find((each) => each === name);
 }
 
 /**
