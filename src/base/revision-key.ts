@@ -102,5 +102,32 @@ export function isRevisionKey(key: Uint8Array): boolean {
   return readRevisionKey(key, 0, key.length, { main: 0, sub: 0, isTombstone: false });
 }
 
-/** What a restore skips by default: more than a cluster writes between a backup and its end. */
+/** What a restore skips if it cannot use the clock: more than a cluster writes between a backup and its end. */
 export const REVISIONS_AHEAD = 1_000_000_000;
+
+/**
+ * More than a cluster writes on average. Revisions then stay below 10^14 until 2051, which clients in Lua
+ * print exactly, and are safe integers for 2,800 years.
+ */
+const REVISIONS_PER_MS = 100;
+const REVISION_EPOCH_MS = Date.UTC(2020, 0);
+/** No cluster gets this far by its writes, or by bumps of `REVISIONS_AHEAD`. */
+export const CLOCK_REVISION_MIN = 1000 * REVISIONS_AHEAD;
+/** A clock beyond this is wrong, and must leave room for writes. */
+const CLOCK_REVISION_MAX = 2 ** 52;
+
+/**
+ * The revision with which a restored cluster begins. No cluster overtakes the clock, so this exceeds the
+ * revisions of every earlier restore, also of one that has left no trace.
+ * @param seen the highest revision that clients are known to have seen, which exceeds only a wrong clock
+ */
+export function revisionAfterRestore(seen: number, unixMs: number): number {
+  const byClock = Math.floor(unixMs - REVISION_EPOCH_MS) * REVISIONS_PER_MS;
+  return seen < byClock && byClock < CLOCK_REVISION_MAX ? byClock : seen + REVISIONS_AHEAD;
+}
+
+/** About when a cluster with this revision was restored; undefined unless that restore followed the clock. */
+export function restoredAtMs(revision: number): number | undefined {
+  if (revision < CLOCK_REVISION_MIN) return undefined;
+  return REVISION_EPOCH_MS + revision / REVISIONS_PER_MS;
+}

@@ -2,6 +2,9 @@
 
 import { join, resolve } from "node:path";
 
+/** The beginning of the name under which `etcdx restore` keeps the old data in the data directory. */
+export const BEFORE_RESTORE = "before-restore-";
+
 /** The paths of a member's files, all absolute. */
 export interface DataPaths {
   readonly data: string;

@@ -35,6 +35,9 @@ export function decodeMetadata(bytes: Uint8Array): Identity {
   return { memberId: NodeID ?? 0n, clusterId: ClusterID ?? 0n };
 }
 
+/** The term of the entries that a bootstrap or a restore writes. */
+export const INITIAL_TERM = 1;
+
 export interface InitialMember {
   readonly name: string;
   readonly peerUrls: readonly string[];
@@ -71,11 +74,11 @@ export function bootstrapCluster(
     const change = { id: 0n, type: ConfChangeType.addNode, nodeId: member.id, context };
     return {
       type: EntryType.confChange,
-      term: 1,
+      term: INITIAL_TERM,
       index: position + 1,
       data: encoded(encodeConfChange, change),
     };
   });
-  const hardState = { term: 1, vote: NONE, commit: entries.length };
+  const hardState = { term: INITIAL_TERM, vote: NONE, commit: entries.length };
   return { identity: { memberId, clusterId }, members: identified, hardState, entries };
 }

@@ -12,13 +12,14 @@ export {
   readBranchPoint,
   writeBranchPoint,
 } from "./branch-point.ts";
-export { type DataPaths, dataPaths, recorderPaths } from "./data-paths.ts";
+export { BEFORE_RESTORE, type DataPaths, dataPaths, recorderPaths } from "./data-paths.ts";
 export {
   bootstrapCluster,
   decodeMetadata,
   encodeMetadata,
   type Founding,
   type Identity,
+  INITIAL_TERM,
   type InitialMember,
 } from "./identity.ts";
 export { positionInLog } from "./log-position.ts";
@@ -41,5 +42,7 @@ export {
   removeMemberFile,
   writeFingerprintFile,
   writeLastCorruption,
+  writeRestored,
 } from "./member-files.ts";
 export { choiceText, OUTVOTED_TEXT, outvotedError } from "./outvoted.ts";
+export { decodeRestoreOffer, encodeRestored } from "./restored-file.ts";

@@ -22,14 +22,20 @@
 // | `rejoined`        | a member ID on each line                                                |
 // | `origin`          | one line: the cluster ID, the member ID, and the fingerprint or `-`     |
 // | `last-corruption` | a `CorruptionRecord` as JSON                                            |
+// | `restored`        | `RestoredData` as JSON                                                  |
 
 import { join } from "node:path";
 import { type Disk, DiskError } from "../base/contracts/disk.ts";
 import { FILE_MODE } from "../base/file-modes.ts";
 import { readSmallFile, writeSmallFile } from "../base/small-file.ts";
-import { REJOINS_PER_DAY_MAX, type StartMarkers } from "../core/startup/index.ts";
+import {
+  REJOINS_PER_DAY_MAX,
+  type RestoredData,
+  type StartMarkers,
+} from "../core/startup/index.ts";
 import type { DataPaths } from "./data-paths.ts";
 import type { Identity } from "./identity.ts";
+import { decodeRestoredData, encodeRestored } from "./restored-file.ts";
 
 export interface MemberFiles extends StartMarkers {
   /** What a run has found in the store. */
@@ -47,6 +53,8 @@ export interface MemberFiles extends StartMarkers {
   /** The IDs that its latest rejoins gave this member, the oldest first. An ID includes its time. */
   readonly rejoinedIds: readonly bigint[];
   readonly fingerprint: FingerprintFile | undefined;
+  /** Of a restore of several members. It stays after the first start, for members that are restored later. */
+  readonly restored: RestoredData | undefined;
   /** Outlasts the repair, since a member may stop for corruption before a scrape can see that. */
   readonly lastCorruption: CorruptionRecord | undefined;
 }
@@ -61,7 +69,7 @@ export interface CorruptionMarker {
 /** It also names the cluster of a store whose WAL is gone. */
 export interface FingerprintFile {
   readonly identity: Identity;
-  /** The fingerprint of the state with which the cluster began, if this member has seen that. */
+  /** The fingerprint of the state with which the cluster began, if this member has seen or learned that. */
   readonly initialFingerprint: string | undefined;
 }
 
@@ -85,6 +93,7 @@ export type MemberFile =
   | "running"
   | "rejoined"
   | "origin"
+  | "restored"
   | "last-corruption";
 
 type Place = Pick<DataPaths, "member">;
@@ -134,6 +143,7 @@ export function readMemberFiles(disk: Disk, place: Place, { isLenient = false } 
     crashes: (stat("running")?.size ?? -1) + 1,
     rejoinedIds: (read("rejoined")?.match(/^[0-9a-f]{16}$/gm) ?? []).map(idOf),
     fingerprint: decodeFingerprint(read("origin")),
+    restored: decodeRestoredData(read("restored")),
     lastCorruption: decodeRecord(read("last-corruption")),
   };
 }
@@ -253,6 +263,10 @@ export function writeFingerprintFile(
 ): void {
   const line = `${identity.clusterId.toString(16)} ${identity.memberId.toString(16)} ${initialFingerprint}\n`;
   write(disk, place, "origin", line);
+}
+
+export function writeRestored(disk: Disk, place: Place, data: RestoredData): void {
+  write(disk, place, "restored", `${encodeRestored(data)}\n`);
 }
 
 export function writeLastCorruption(disk: Disk, place: Place, record: CorruptionRecord): void {

@@ -17,7 +17,7 @@ import { UnfinishedDirectory } from "./unfinished-directory.ts";
 export async function restoreToFile(
   disk: Disk,
   output: string,
-  request: Pick<SnapshotJob, "archive" | "bumpRevision">,
+  request: Pick<SnapshotJob, "archive" | "bumpRevision" | "followsClock">,
   hooks: BuildHooks,
 ): Promise<void> {
   const path = resolve(output);

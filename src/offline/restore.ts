@@ -21,7 +21,7 @@ import type { ArchiveSource } from "../recovery/read/choose-timeline.ts";
 import { needsCopy } from "../recovery/read/decryption.ts";
 import { type BuildHooks, buildInWorker } from "./build/build-in-worker.ts";
 import type { BuildJob } from "./build/build-thread.ts";
-import type { DirectoryFormat, RestoreNote } from "./build/restore-build.ts";
+import type { DirectoryFormat, RestoreHistory, RestoreNote } from "./build/restore-build.ts";
 import { refuseUsed, storeAt } from "./build/store-database.ts";
 import type { StorageVersion } from "./build/version-edits.ts";
 import { rejectEncoded, rejectPipe } from "./database/unsupported-file.ts";
@@ -29,6 +29,7 @@ import type { Plan } from "./repair/choose-repair.ts";
 import { leftIn, UnfinishedDirectory } from "./unfinished-directory.ts";
 
 export { bumpAbove, REVISIONS_AHEAD } from "../core/archive/index.ts";
+export type { InitialMember };
 
 const CLUSTER_PREFIX = "error setting up initial cluster: ";
 
@@ -47,8 +48,8 @@ export interface RestoreRequest {
   readonly bumpRevision: number;
   /** Whether the revisions before a bump stay readable; etcd marks them as compacted. */
   readonly keepsHistory?: boolean;
-  /** If set, it and the restored state determine the cluster ID; otherwise the ID is etcd's. */
-  readonly salt?: string | undefined;
+  /** That of etcdutl by default. */
+  readonly history?: RestoreHistory;
   /** What to recover of stopped members; `snapshot` is then one of their directories. */
   readonly plan?: Plan;
   /** The archive to replay; `snapshot` is then its location. */
@@ -160,8 +161,8 @@ export async function restoreSnapshot(
     const job = { kind: "restore", spelling, ...source, storageVersion, paths, format } as const;
     const cluster = { members, name, token, bumpRevision };
     const isHashedConcurrently = format === "etcdx" && !source.skipsHashCheck;
-    const history = { keepsHistory: request.keepsHistory ?? false, salt: request.salt };
-    const whole = { ...job, ...cluster, ...history };
+    const { keepsHistory = false, history = { kind: "etcdutl" } } = request;
+    const whole = { ...job, ...cluster, keepsHistory, history };
     if (isHashedConcurrently) await buildHashed(disk, build, whole, hooks);
     else await build(whole, hooks);
     hooks.confirm?.();

@@ -15,8 +15,14 @@
 // production replaces it three intervals later. If production stops, both remain, however long the trial
 // runs. ADR 48 has the reasons and the limits.
 
-import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
-import { EMPTY_GENERATION, generationOf, isForkOf, type TimelineId } from "./timeline-id.ts";
+import { CLOCK_REVISION_MIN, REVISIONS_AHEAD } from "../../base/revision-key.ts";
+import {
+  clusterOf,
+  EMPTY_GENERATION,
+  generationOf,
+  isForkOf,
+  type TimelineId,
+} from "./timeline-id.ts";
 import { type BranchPoint, isUnused, secondOf, type TimelineSpan } from "./timeline-spans.ts";
 
 /** A cluster that began empty and has outlived another one by this long was no accident. */
@@ -38,7 +44,7 @@ export type Target =
 /** The timelines that a target could mean. A restore needs exactly one. */
 export function timelinesFor(all: readonly TimelineSpan[], target: Target, nowMs: number) {
   const spans = withoutLeftovers(all);
-  if (target.kind === "revision") return spans.filter((span) => had(span, target.revision));
+  if (target.kind === "revision") return timelinesWith(spans, target.revision);
   const untilMs = target.kind === "latest" ? Infinity : target.unixMs;
   const begun = spans.filter(({ firstMs }) => firstMs <= untilMs);
   const trusted = begun.filter(
@@ -158,6 +164,15 @@ function continuesEnd({ cause, parent, index, revision, unixMs }: BranchPoint, o
   return hasSameState || isUnused(old);
 }
 
+/** Restores that follow the clock may begin close to each other, but repeat no revision of another cluster. */
+function timelinesWith(spans: readonly TimelineSpan[], revision: number): TimelineSpan[] {
+  const reached = spans.filter((span) => had(span, revision));
+  const certain = reached.filter(({ lowestRevision }) => lowestRevision <= revision);
+  if (revision < CLOCK_REVISION_MIN || certain.length === 0) return reached;
+  const clusters = new Set(certain.map(({ timeline }) => clusterOf(timeline)));
+  return reached.filter(({ timeline }) => clusters.has(clusterOf(timeline)));
+}
+
 /** The files do not show where a timeline began: retention deletes the first ones. Only a bump does. */
 function had({ lowestRevision, highestRevision }: TimelineSpan, revision: number): boolean {
   const first = lowestRevision - (lowestRevision % REVISIONS_AHEAD);
@@ -177,8 +192,8 @@ function beganWithState({ timeline, lowestRevision }: TimelineSpan): boolean {
 }
 
 /**
- * The bump that takes a revision well above the highest one that clients may have seen. It is a
- * multiple of the default, so that members which see slightly different files compute the same.
+ * For members that cannot agree on a bump, the one that takes a revision well above the highest one that clients
+ * may have seen. It is a multiple of `REVISIONS_AHEAD`, so that members which see slightly different files compute the same.
  */
 export function bumpAbove(revision: number, highestRevision: number): number {
   const steps = Math.round(Math.max(highestRevision - revision, 0) / REVISIONS_AHEAD);

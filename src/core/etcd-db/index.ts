@@ -30,6 +30,7 @@ export { hashKv } from "./hash-kv.ts";
 export { KeyRows } from "./key-rows.ts";
 export {
   bumpEdits,
+  lastRowRevision,
   type RestoreOptions,
   type RestoreOutcome,
   restoreDatabase,

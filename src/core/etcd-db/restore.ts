@@ -99,14 +99,18 @@ export function bumpEdits(
 ): Map<string, BucketEdit> {
   const edits = new Map<string, BucketEdit>();
   if (bumpRevision === 0) return edits;
-  const rows = new KeyRows(reader);
-  const latest = rows.last() ? rows.main : 0;
-  const bumped = encodeRevision(latest + bumpRevision, 0);
+  const bumped = encodeRevision(lastRowRevision(reader) + bumpRevision, 0);
   // A row without a pair, only for its revision.
   edits.set("key", { puts: [{ key: bumped, value: new Uint8Array(0) }] });
   if (!keepsHistory)
     edits.set("meta", { puts: [{ key: META_KEYS.scheduledCompactRevision, value: bumped }] });
   return edits;
+}
+
+/** The revision that a bump is added to; 0 without rows. */
+export function lastRowRevision(reader: BoltReader): number {
+  const rows = new KeyRows(reader);
+  return rows.last() ? rows.main : 0;
 }
 
 function bigEndian(value: number): Uint8Array {

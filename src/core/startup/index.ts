@@ -2,9 +2,9 @@
 /**
  * The decisions of a start and of automatic recovery. `nextStartStep` chooses each step of a start. While
  * that step is to ask the peers, `startupStep` decides whether the member resumes, bootstraps, rejoins or
- * waits. `restore.ts` says which restored members belong together.
+ * waits. Before all that, `restoreStep` lets restored members agree on a new history.
  *
- * Invariants: ADR 27 and 47. `test/sim/startup` explores these functions exhaustively.
+ * Invariants: ADR 27, 47 and 126. `test/sim/startup` explores these functions exhaustively.
  *
  * Not here: collecting the evidence (`server/peers/rejoining`, `server/bootstrap/local-data`), moving
  * files (`server/bootstrap/rejoin`), promotion (`core/membership/future-voter`).
@@ -35,7 +35,17 @@ export {
   planRepair,
   type RepairPlan,
 } from "./repair-plan.ts";
-export { isSameFingerprint, restoredClusterId } from "./restore.ts";
+export {
+  type History,
+  isSameFingerprint,
+  learnedFingerprint,
+  offerOf,
+  type RestoredData,
+  type RestoredPeer,
+  type RestoreOffer,
+  restoredClusterId,
+  restoreStep,
+} from "./restore.ts";
 export {
   type DataFault,
   type KnownCorruption,

@@ -3,7 +3,7 @@
 // Rules about the stored data: its integrity and its size.
 
 import { bytesText, countText, spanText } from "../../base/quantity-text.ts";
-import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
+import { CLOCK_REVISION_MIN, REVISIONS_AHEAD } from "../../base/revision-key.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import {
   DEFRAGMENT_SPARE_BYTES,
@@ -49,6 +49,8 @@ const UNCOMPACTED = { never: 10_000, since: 1_000_000 };
 const COMPACTION_DUE_MS = { etcdx: 3_600_000, etcd: 25 * 3_600_000 };
 /** Less free space in a file is worth no defragmentation, unless the file takes half of the quota. */
 const FRAGMENTED_BYTES = 10_000_000;
+/** More revisions than fit into a store include skipped ones. Then its size gives an estimate. */
+const ROW_BYTES = { least: 32, usual: 1000 };
 const PREFIXES_NAMED = 10;
 const FULL_PAGE = "space.md#recover-from-database-space-exceeded";
 const DIFFERENT_DATA = {
@@ -339,6 +341,15 @@ export const prefixQuotas = eachWith("metrics", (_, { prefixes }) => {
   };
 });
 
+/** The revisions since a compaction, without those that a restore has skipped. */
+function storedRevisions({ revision, members }: Facts, compacted: number): number {
+  // Earlier restores skip multiples of this number, and no store holds so many revisions.
+  if (revision < CLOCK_REVISION_MIN) return (revision - compacted) % REVISIONS_AHEAD;
+  const usedBytes = Math.max(...members.map(({ status }) => status?.usedBytes ?? 0));
+  if ((revision - compacted) * ROW_BYTES.least <= usedBytes) return revision - compacted;
+  return Math.floor(usedBytes / ROW_BYTES.usual);
+}
+
 export const compaction: Rule = (facts): Outcome => {
   const known = facts.members.flatMap(({ metrics }) => metrics ?? []);
   const revisions = known.flatMap(({ compactRevision }) => compactRevision ?? []);
@@ -347,8 +358,7 @@ export const compaction: Rule = (facts): Outcome => {
   if (settings.some(({ name, value }) => name === "auto-compaction" && value !== "off"))
     return PASSED;
   const compacted = Math.max(0, ...revisions);
-  // Restores skip multiples of this number, and no store holds so many revisions.
-  const history = (facts.revision - compacted) % REVISIONS_AHEAD;
+  const history = storedRevisions(facts, compacted);
   if (history < (compacted > 1 ? UNCOMPACTED.since : UNCOMPACTED.never)) return PASSED;
   const sinceMs = Math.min(...known.map((each) => each.compactedMs ?? each.startedMs ?? Infinity));
   const dueMs = COMPACTION_DUE_MS[facts.members.some(isEtcd) ? "etcd" : "etcdx"];

@@ -3,6 +3,7 @@
 // Rules about what only etcdx has: backups, scrubs, the audit log and a memory limit.
 
 import { bytesText, spanText } from "../../base/quantity-text.ts";
+import { restoredAtMs } from "../../base/revision-key.ts";
 import { shareOf } from "../../base/space.ts";
 import type { MetricFacts } from "./facts.ts";
 import { eachWith, type Outcome, PASSED, type Rule, skipped, unknown } from "./finding.ts";
@@ -88,18 +89,24 @@ export const gaps = eachEtcdx(NO_BACKUPS, (metrics) => {
   };
 });
 
-export const timelines = eachEtcdx(NO_BACKUPS, (metrics) => {
-  if (!metrics.isTimelineAmbiguous) return ifScheduled(metrics);
-  return {
-    ...BACKUP_WARNING,
-    summary: "has backups of another timeline next to its own",
-    evidence: "a restore of the latest state would be refused, or would use the other timeline",
-    advice:
-      "It has backups of another timeline next to its own. After a restore or a recovery, this ends within six backup intervals. Otherwise the disks were rolled back, " +
-      "or another cluster has used its --backup-dir or --backup-to. List the timelines of both:",
-    page: "alerts.md#etcdbackuptimelineambiguous",
-  };
-});
+/** By then, the timeline of a restore has replaced the old one. */
+const REPLACING_INTERVALS = 6;
+
+export const timelines: Rule = (facts) =>
+  eachEtcdx(NO_BACKUPS, (metrics) => {
+    if (!metrics.isTimelineAmbiguous) return ifScheduled(metrics);
+    const ageMs = Math.abs(facts.atMs - (restoredAtMs(facts.revision) ?? Number.NEGATIVE_INFINITY));
+    return {
+      ...BACKUP_WARNING,
+      ...(ageMs < REPLACING_INTERVALS * (metrics.backupIntervalMs ?? 0) && { severity: "info" }),
+      summary: "has backups of another timeline next to its own",
+      evidence: "a restore of the latest state would be refused, or would use the other timeline",
+      advice:
+        "It has backups of another timeline next to its own. After a restore or a recovery, this ends within six backup intervals. Otherwise the disks were rolled back, " +
+        "or another cluster has used its --backup-dir or --backup-to. List the timelines of both:",
+      page: "alerts.md#etcdbackuptimelineambiguous",
+    };
+  })(facts);
 
 export const backupAge: Rule = ({ members, atMs }) => {
   const known = members.flatMap(({ metrics }) => (metrics?.isEtcdx ? metrics : []));

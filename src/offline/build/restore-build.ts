@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { randomBytes } from "node:crypto";
 import { basename, dirname, join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import { invariant } from "../../base/invariant.ts";
+import { revisionAfterRestore } from "../../base/revision-key.ts";
 import { sha1 } from "../../base/sha1.ts";
 import { isRecordedTerm, type TimelineId } from "../../core/archive/index.ts";
 import { BoltError, BoltReader, type ByteSource } from "../../core/bolt/index.ts";
 import {
   EtcdDbError,
-  KeyRows,
+  lastRowRevision,
   type RestoreOptions,
   type RestoreOutcome,
   restoreDatabase,
@@ -30,8 +32,10 @@ import {
   type DataPaths,
   encodeMetadata,
   type Founding,
+  INITIAL_TERM,
   type InitialMember,
   writeBranchPoint,
+  writeRestored,
 } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { systemClock } from "../../platform/system-clock.ts";
@@ -46,10 +50,10 @@ import type { ArchiveSource } from "../../recovery/read/choose-timeline.ts";
 import type { Replayed } from "../../recovery/read/replay-archive.ts";
 import type { Plan } from "../repair/choose-repair.ts";
 import type { Salvaged } from "../salvage/salvage-store.ts";
+import { stateDigest } from "./state-digest.ts";
 import { writeStoreDatabase } from "./store-database.ts";
 import type { StorageVersion } from "./version-edits.ts";
 
-const TERM = 1;
 /** In the data directory during the build: a member's state with its whole log applied. */
 const REPLAYED = "replayed";
 /**
@@ -59,6 +63,16 @@ const REPLAYED = "replayed";
 const STORE_DATABASE = "store.db";
 
 export type DirectoryFormat = "etcdx" | "go";
+
+/** Which IDs and revisions a restored cluster gets. */
+export type RestoreHistory =
+  /** Those that etcdutl would write. */
+  | { readonly kind: "etcdutl" }
+  /**
+   * A new cluster ID (ADR 126). With `seenRevision`, the highest revision that clients are known to have seen,
+   * the clock replaces `bumpRevision`.
+   */
+  | { readonly kind: "new"; readonly seenRevision?: number | undefined };
 
 /** The complete input of a restore, for a thread. */
 export interface RestoreJob {
@@ -87,8 +101,7 @@ export interface RestoreJob {
   readonly skipsHashCheck: boolean;
   readonly bumpRevision: number;
   readonly keepsHistory?: boolean;
-  /** If set, it and the restored state determine the cluster ID; otherwise the ID is etcd's. */
-  readonly salt?: string | undefined;
+  readonly history: RestoreHistory;
 }
 
 /** A step of a restore, for the user. */
@@ -98,8 +111,8 @@ export type RestoreNote =
   | ({ readonly kind: "replayed" } & Replayed)
   | ({ readonly kind: "salvaged" } & Salvaged)
   | { readonly kind: "trimmed" }
-  /** The revision of the new cluster. */
-  | { readonly kind: "reached"; readonly revision: number }
+  /** The revision of the new cluster, or that of its state if the first start bumps it. */
+  | { readonly kind: "reached"; readonly revision: number; readonly isBumpedAtStart: boolean }
   | { readonly kind: "raised"; readonly from: number; readonly by: number }
   | { readonly kind: "added"; readonly clusterId: bigint; readonly member: Member };
 
@@ -125,12 +138,15 @@ export async function buildRestored(
   const file = disk.open(database, "read");
   try {
     const source = new CountedSource(file, passesOf(job), progress);
-    const options = restoreOptions({ ...job, keepsHistory }, founding);
+    const bumped = { ...job, keepsHistory, bumpRevision: bumpOf(job, file) };
     const build = job.format === "go" ? buildGoDatabase : buildStore;
-    checkOutcome(await build(disk, paths, source, options));
-    founding = withClusterId(founding, file, { ...job, salt });
+    checkOutcome(await build(disk, paths, source, restoreOptions(bumped, founding)));
+    const etcdId = founding.identity.clusterId;
+    const clusterId = restoredClusterId(etcdId, sourceOfId(bumped, file, salt), sha1);
+    founding = { ...founding, identity: { ...founding.identity, clusterId } };
+    if (agreesAtStart(job)) recordForStart(disk, bumped, file, { etcdId, clusterId });
     if (job.format === "etcdx") recordBranchPoint(disk, job, file, timeline);
-    tell(file, job, founding, note);
+    tell(file, bumped, founding, note);
   } finally {
     file.close();
     disk.removeTree(written);
@@ -167,19 +183,54 @@ function recordBranchPoint(
   writeBranchPoint(disk, branchPointPath(paths), branchPoint);
 }
 
-/** Members that were restored from different states get different IDs, and reject each other. */
-function withClusterId(founding: Founding, file: ByteSource, job: RestoreJob): Founding {
-  const { salt, bumpRevision, keepsHistory } = job;
-  const state = (): string =>
-    [salt, storedHash(file), snapshotRevision(file), bumpRevision, keepsHistory].join(" ");
-  const { identity } = founding;
-  const clusterId = restoredClusterId(
-    identity.clusterId,
-    salt === undefined ? undefined : state(),
-    sha1,
-  );
-  return { ...founding, identity: { ...identity, clusterId } };
+/** etcd cannot agree on a history, and a single member has nobody to agree with. */
+function agreesAtStart({ history, members, format }: RestoreJob): boolean {
+  return history.kind === "new" && members.length > 1 && format === "etcdx";
 }
+
+function seenRevisionOf({ history }: RestoreJob, file: ByteSource): number | undefined {
+  if (history.kind === "etcdutl" || history.seenRevision === undefined) return undefined;
+  return Math.max(history.seenRevision, snapshotRevision(file));
+}
+
+/** Only a single member can use the clock now: the others must write the same, whenever they are restored. */
+function bumpOf(job: RestoreJob, file: ByteSource): number {
+  const seen = job.members.length === 1 ? seenRevisionOf(job, file) : undefined;
+  if (seen === undefined) return job.bumpRevision;
+  return revisionAfterRestore(seen, systemClock.unixMs()) - lastRowRevision(new BoltReader(file));
+}
+
+/**
+ * What the written cluster ID follows from. Members of etcd and of earlier releases keep that ID, and
+ * so reject those that were restored from another state.
+ */
+function sourceOfId(job: RestoreJob, file: ByteSource, salt: string): string | undefined {
+  const { history, members, bumpRevision, keepsHistory } = job;
+  if (history.kind === "etcdutl") return undefined;
+  if (members.length === 1) return randomHex();
+  return [salt, storedHash(file), snapshotRevision(file), bumpRevision, keepsHistory].join(" ");
+}
+
+function recordForStart(
+  disk: Disk,
+  job: RestoreJob,
+  file: ByteSource,
+  { etcdId, clusterId }: { readonly etcdId: bigint; readonly clusterId: bigint },
+): void {
+  const reader = new BoltReader(file);
+  const seenRevision = seenRevisionOf(job, file);
+  const bump = seenRevision === undefined ? job.bumpRevision : "clock";
+  writeRestored(disk, job.paths, {
+    state: stateDigest(reader, `${etcdId} ${bump} ${job.keepsHistory}`),
+    stateRevision: snapshotRevision(file),
+    ticket: randomHex(),
+    written: { clusterId, revision: lastRowRevision(reader) + job.bumpRevision, tickets: [] },
+    seenRevision,
+    chosen: undefined,
+  });
+}
+
+const randomHex = (): string => randomBytes(8).toString("hex");
 
 /** The database to restore: the snapshot itself, or `written`. Rarely used code is loaded on demand. */
 async function databaseOf(
@@ -190,7 +241,8 @@ async function databaseOf(
 ) {
   const { snapshot, isStore, plan, archive, decryption, paths, storageVersion } = job;
   const directory = join(paths.data, REPLAYED);
-  let { salt, keepsHistory = false } = job;
+  let { keepsHistory = false } = job;
+  let salt = "restored";
   let timeline: TimelineId | undefined;
   if (archive !== undefined) {
     const { replayArchive } = await import("../../recovery/read/replay-archive.ts");
@@ -224,15 +276,16 @@ async function databaseOf(
 /** The changes to the database, in etcd's order. */
 function tell(
   source: ByteSource,
-  { bumpRevision }: RestoreJob,
+  job: RestoreJob,
   { identity, members }: Founding,
   note: RestoreReport["note"],
 ): void {
   note({ kind: "trimmed" });
-  const rows = new KeyRows(new BoltReader(source));
-  const last = rows.last() ? rows.main : 0;
-  if (bumpRevision > 0) note({ kind: "raised", from: last, by: bumpRevision });
-  note({ kind: "reached", revision: last + bumpRevision });
+  const last = lastRowRevision(new BoltReader(source));
+  const isBumpedAtStart = agreesAtStart(job) && seenRevisionOf(job, source) !== undefined;
+  const by = isBumpedAtStart ? 0 : job.bumpRevision;
+  if (by > 0) note({ kind: "raised", from: last, by });
+  note({ kind: "reached", revision: last + by, isBumpedAtStart });
   for (const member of members) {
     note({ kind: "added", clusterId: identity.clusterId, member });
   }
@@ -251,7 +304,7 @@ function restoreOptions(job: RestoreJob, founding: Founding): RestoreOptions {
   }));
   const consistentIndex = founding.entries.length;
   const bump = { bumpRevision, keepsHistory };
-  return { createSha256, skipsHashCheck, members, consistentIndex, term: TERM, ...bump };
+  return { createSha256, skipsHashCheck, members, consistentIndex, term: INITIAL_TERM, ...bump };
 }
 
 async function buildGoDatabase(
@@ -309,8 +362,8 @@ async function writeLog(disk: Disk, job: RestoreJob, founding: Founding): Promis
     wal.syncNow();
     const data = encodeMembershipV2({ members, removedIds: [], version: undefined });
     const snapshotter = new Snapshotter(disk, paths.snap);
-    await snapshotter.save({ data, metadata: { confState, index, term: TERM } });
-    wal.saveSnapshot(index, TERM, confState);
+    await snapshotter.save({ data, metadata: { confState, index, term: INITIAL_TERM } });
+    wal.saveSnapshot(index, INITIAL_TERM, confState);
     wal.syncNow();
   } finally {
     wal.close();

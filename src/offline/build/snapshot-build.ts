@@ -3,9 +3,16 @@
 import { join } from "node:path";
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
+import { revisionAfterRestore } from "../../base/revision-key.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
-import { bumpEdits, copyDatabase, writeDatabase } from "../../core/etcd-db/index.ts";
+import {
+  bumpEdits,
+  copyDatabase,
+  lastRowRevision,
+  writeDatabase,
+} from "../../core/etcd-db/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
+import { systemClock } from "../../platform/system-clock.ts";
 import type { ArchiveSource } from "../../recovery/read/choose-timeline.ts";
 import { replayArchive } from "../../recovery/read/replay-archive.ts";
 import type { RestoreReport } from "./restore-build.ts";
@@ -21,6 +28,8 @@ export interface SnapshotJob {
   readonly target: string;
   /** The revisions before a bump are marked as compacted. */
   readonly bumpRevision: number;
+  /** Whether the bump grows to the revision that the clock gives a restore. */
+  readonly followsClock?: boolean;
 }
 
 /** Writes a database with its hash, as `snapshot save` does. Durable when this resolves. */
@@ -29,7 +38,7 @@ export async function buildSnapshot(
   job: SnapshotJob,
   { note, progress }: RestoreReport,
 ) {
-  const { archive, directory, target, bumpRevision } = job;
+  const { archive, directory, target } = job;
   const [replayDirectory, unbumped] = [join(directory, "replayed"), join(directory, "store.db")];
   const { store, replayed } = await replayArchive(disk, archive, replayDirectory, progress);
   writeStoreDatabase(disk, store, unbumped, "3.7");
@@ -38,6 +47,11 @@ export async function buildSnapshot(
   const file = disk.open(target, "create-exclusive", FILE_MODE);
   try {
     const reader = new BoltReader(source);
+    const from = lastRowRevision(reader);
+    const byClock = job.followsClock ? revisionAfterRestore(from, systemClock.unixMs()) - from : 0;
+    // The platform keeps the cluster ID, so `etcdx backup` recognizes the restore only by a large bump.
+    const bumpRevision = Math.max(job.bumpRevision, byClock);
+    note({ kind: "raised", from, by: bumpRevision });
     const edits = bumpEdits(reader, { bumpRevision });
     writeDatabase(file, (writer) => copyDatabase(reader, writer, edits));
     appendHash(file);

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { randomUUID } from "node:crypto";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { formatId } from "../../core/membership/index.ts";
 import type { BuildHooks, buildInWorker } from "../build/build-in-worker.ts";
@@ -49,8 +48,7 @@ export async function recover(
     skipsHashCheck: true,
     bumpRevision: REVISIONS_AHEAD,
     keepsHistory: true,
-    // Two recoveries of one directory become different histories.
-    salt: randomUUID(),
+    history: { kind: "new", seenRevision: 0 },
   };
   checkTargets(disk, restore);
   await restoreSnapshot(disk, restore, await restoredMembers(restore), hooks, build);

@@ -125,7 +125,8 @@ export class Recorder {
     const probe = new AuthProbe(source, clock);
     const term = await probe.termAfter(RECORDED_TERM_MIN).finally(() => probe.close());
     // Only a restore's bump shows that the cluster has not lost its data, and may replace another timeline.
-    const isRestored = isBumped(previousRevision ?? revision, revision);
+    // A second restore may begin only a little above the first.
+    const isRestored = revision > (previousRevision ?? revision) && isBumped(0, revision);
     const tag = random.intBelow(RANDOM_BOUND_MAX);
     timelineFile(this.#options, clusterId).begin(
       timelineId(clusterId, EMPTY_GENERATION + Number(isRestored), tag),

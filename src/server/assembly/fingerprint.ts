@@ -1,36 +1,85 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { isDeepStrictEqual } from "node:util";
+import { DiskError } from "../../base/contracts/disk.ts";
 import { crc32c } from "../../base/crc32c.ts";
-import { readMemberFiles, writeFingerprintFile } from "../../member/index.ts";
+import { learnedFingerprint, offerOf } from "../../core/startup/index.ts";
+import {
+  encodeRestored,
+  INITIAL_TERM,
+  readMemberFiles,
+  writeFingerprintFile,
+} from "../../member/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Engines } from "./engines.ts";
 
-/** The term of the entries that a bootstrap or a restore writes. */
-export const INITIAL_TERM = 1;
+const CALLER = "assembly/fingerprint.ts";
+/** Callers that are remembered; a further one replaces the oldest. */
+const CALLERS_MAX = 256;
+const FINGERPRINT = /^[0-9a-f.]{1,64}$/;
 
 /**
  * A fingerprint of the state with which this member's cluster began, recorded before its first election.
  * It tells members apart that were restored from different snapshots under the same cluster ID.
- * Undefined for a member that joined later, or began under an earlier release or etcd.
+ * A member that joined later, or began under etcd, learns it from its peers.
  */
-export function memberFingerprint({
-  config,
-  disk,
-  paths,
-  state,
-  engines,
-}: MemberBase): string | undefined {
-  const { identity, storage } = state;
-  const recorded = readMemberFiles(disk, paths).fingerprint;
-  if (recorded !== undefined && isDeepStrictEqual(recorded.identity, identity))
-    return recorded.initialFingerprint;
-  const isInitial = storage.term(storage.lastIndex()) === INITIAL_TERM;
-  const initialFingerprint = isInitial ? fingerprint(engines) : undefined;
-  // Without a fingerprint, only a rejoin needs the file.
-  if (isInitial || config.rejoin)
-    writeFingerprintFile(disk, paths, { identity, initialFingerprint });
-  return initialFingerprint;
+export class MemberFingerprint {
+  readonly #base: MemberBase;
+  readonly #heard = new Map<bigint, string | undefined>();
+  #value: string | undefined;
+
+  constructor(base: MemberBase) {
+    this.#base = base;
+    const { config, disk, paths, state, engines } = base;
+    const { identity, storage } = state;
+    const recorded = readMemberFiles(disk, paths).fingerprint;
+    if (recorded !== undefined && isDeepStrictEqual(recorded.identity, identity)) {
+      this.#value = recorded.initialFingerprint;
+      return;
+    }
+    const isInitial = storage.term(storage.lastIndex()) === INITIAL_TERM;
+    this.#value = isInitial ? fingerprint(engines) : undefined;
+    // Without a fingerprint, only a rejoin needs the file.
+    if (isInitial || config.rejoin) this.#record();
+  }
+
+  get value(): string | undefined {
+    return this.#value;
+  }
+
+  /** Takes what a member of this cluster has sent with a request. */
+  heard(id: bigint | undefined, theirs: string | undefined): void {
+    if (this.#value !== undefined || id === undefined || !FINGERPRINT.test(theirs ?? "0")) return;
+    this.#heard.set(id, theirs);
+    const [oldest = id] = this.#heard.keys();
+    if (this.#heard.size > CALLERS_MAX) this.#heard.delete(oldest);
+    const { state, logger } = this.#base;
+    const ids = state.membership.members().map((member) => member.id);
+    this.#value = learnedFingerprint(state.identity.memberId, ids, this.#heard);
+    if (this.#value === undefined) return;
+    try {
+      this.#record();
+    } catch (error) {
+      // The next run learns it again, so a full disk need not stop this one.
+      if (!(error instanceof DiskError)) throw error;
+      logger.log("warn", CALLER, "failed to write member/origin", { error: error.message });
+    }
+  }
+
+  #record(): void {
+    const { disk, paths, state } = this.#base;
+    writeFingerprintFile(disk, paths, {
+      identity: state.identity,
+      initialFingerprint: this.#value,
+    });
+  }
+}
+
+/** What lets a member that is restored late adopt this member's history. */
+export function restoreOffer({ disk, paths, state, clock }: MemberBase): string | undefined {
+  const { restored } = readMemberFiles(disk, paths);
+  if (restored?.chosen?.clusterId !== state.identity.clusterId) return undefined;
+  return encodeRestored(offerOf(restored, clock.unixMs()));
 }
 
 /** Equal for copies of one state, whatever their format and their progress in compacting. */
@@ -45,7 +94,7 @@ function fingerprint({ store, leases, auth }: Engines): string {
   return `${revision}.${keyCount}.${(hash >>> 0).toString(16)}`;
 }
 
-/** Whether a `memberFingerprint` is that of a store without writes. */
+/** Whether a `MemberFingerprint` is that of a store without writes. */
 export function isOfEmptyStore(initialFingerprint: string | undefined): boolean {
   return initialFingerprint?.startsWith("1.0.") === true;
 }

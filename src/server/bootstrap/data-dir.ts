@@ -7,7 +7,7 @@ import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import { errorText } from "../../base/error-text.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import { LayoutError, StoreSpaceError } from "../../core/backend/index.ts";
-import type { DataPaths } from "../../member/index.ts";
+import { BEFORE_RESTORE, type DataPaths } from "../../member/index.ts";
 
 export { type DataPaths, dataPaths } from "../../member/index.ts";
 
@@ -88,7 +88,7 @@ export function checkKind(disk: Disk, paths: DataPaths, logger: Logger): void {
   if (!exists(disk, paths.data)) return;
   const known = new Set(["member", "proxy", "fixtures", "backups"]);
   const names = listDirectory(disk, paths.data);
-  const unknown = names.filter((name) => !known.has(name));
+  const unknown = names.filter((name) => !known.has(name) && !name.startsWith(BEFORE_RESTORE));
   if (unknown.length > 0) {
     logger.log("warn", CALLER, "found invalid file under data directory", {
       "data-dir": paths.data,

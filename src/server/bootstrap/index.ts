@@ -30,6 +30,7 @@ export {
 } from "./open-member.ts";
 export { type ArrivingState, installReceivedStore, receiveStore } from "./received-store.ts";
 export type { LocalDisk, Rejoining, StartPlan } from "./rejoin.ts";
+export { type UnstartedMember, unstartedMember, writeHistory } from "./restored-data.ts";
 export {
   isAuthEnabled,
   isGoDataDirectory,

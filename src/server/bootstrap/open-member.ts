@@ -250,7 +250,8 @@ async function begin(
   const applied = checkStore(disk, paths)?.boundary.consistentIndex ?? 0;
   if (applied > 0) throw withoutLog(paths);
   const first = await firstState(disk, paths, options);
-  // It describes the WAL before this one.
+  // They describe the WAL before this one.
+  removeMemberFile(disk, paths, "restored");
   removeMemberFile(disk, paths, "origin");
   forgetDifferences(disk, paths);
   forgetFailures(disk, paths);

@@ -27,6 +27,8 @@ export interface PeerIdentity {
   readonly peerUrls: readonly string[];
   /** The state that its cluster was bootstrapped or restored with, if it knows that. */
   readonly initialFingerprint?: string | undefined;
+  /** Its encoded `RestoreOffer`, if it has begun its cluster with other restored members. */
+  readonly restoreOffer?: string | undefined;
   /** Its memory for the changes of one entry, if the others must keep to that. */
   readonly entryBytesMax?: number | undefined;
 }
@@ -74,6 +76,7 @@ export function postHeaders(own: PeerIdentity): Record<string, string> {
 export interface Sender {
   readonly id: bigint | undefined;
   readonly peerUrls: readonly string[];
+  readonly initialFingerprint?: string | undefined;
 }
 
 export function senderOf(headers: IncomingHttpHeaders): Sender {
@@ -81,6 +84,7 @@ export function senderOf(headers: IncomingHttpHeaders): Sender {
   return {
     id: parseHexId(headerText(headers, FROM_HEADER)),
     peerUrls: urls.split(",").filter((url) => url !== ""),
+    initialFingerprint: headerText(headers, FINGERPRINT_HEADER),
   };
 }
 

@@ -54,6 +54,7 @@ export {
   readsLinearizably,
 } from "./remote-cluster.ts";
 export { RenewalBatches } from "./renewal-batches.ts";
+export { RestoredStart } from "./restored-start.ts";
 export { storeExporter } from "./state/export-store.ts";
 export { SnapshotReceiver } from "./state/snapshot-receiver.ts";
 export { SnapshotSender } from "./state/snapshot-sender.ts";

@@ -9,6 +9,9 @@ import { CLUSTER_ID_HEADER, hexId, type PeerIdentity } from "./headers.ts";
 /** `corrupt` in the response to `/members` of a member that serves with a corrupt store. */
 export const STORE_HEADER = "X-Etcdx-Store";
 
+/** The `RestoreOffer` in the response to `/members` of a restored member, before and after its start. */
+export const RESTORE_HEADER = "X-Etcdx-Restore";
+
 /** Headers of the response to `/members` that show a starting member whether it has found its own cluster. */
 export const EVIDENCE_HEADERS = {
   memberId: "X-Etcdx-Member",
@@ -41,6 +44,7 @@ export function membersRoute(options: MembersRouteOptions): Http1Endpoint {
     response.setHeader(EVIDENCE_HEADERS.memberId, hexId(own.memberId));
     if (connected.length > 0) response.setHeader(EVIDENCE_HEADERS.connected, connected.join());
     if (token !== undefined) response.setHeader(EVIDENCE_HEADERS.token, token);
+    if (own.restoreOffer !== undefined) response.setHeader(RESTORE_HEADER, own.restoreOffer);
     if (isStoreCorrupt?.()) response.setHeader(STORE_HEADER, "corrupt");
     respond(response, 200, "application/json", `[${members().map(encodeMember).join(",")}]\n`);
   };

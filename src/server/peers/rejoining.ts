@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
-import type { Random } from "../../base/contracts/random.ts";
+import { type Random, randomId } from "../../base/contracts/random.ts";
 import { pause, type Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -47,11 +47,11 @@ import { StartupState } from "./startup-state.ts";
 
 const CALLER = "peers/rejoining.ts";
 /** The time limit for a response doubles while the member waits, for slow networks and DNS. */
-const TIMEOUT_MS_MIN = 1000;
-const TIMEOUT_MS_MAX = 8000;
-const PAUSE_MS = 250;
+export const TIMEOUT_MS_MIN = 1000;
+export const TIMEOUT_MS_MAX = 8000;
+export const PAUSE_MS = 250;
 /** An unchanged reason for waiting is logged again after this time. */
-const REPEAT_LOG_MS = 60_000;
+export const REPEAT_LOG_MS = 60_000;
 /** The members of a new cluster seldom start at the same moment, so a wait this short is no warning. */
 const FIRST_START_MS = 10_000;
 
@@ -142,8 +142,7 @@ export class PeerRejoining implements Rejoining {
       await checkedInitialCluster(config, loggedLookup(logger));
       const { name, initialClusterToken: token } = config;
       const members = await namedMembers(config, logger);
-      const half = (): bigint => BigInt(random.intBelow(2 ** 32));
-      this.state.expect(members, name, token, (half() << 32n) | half() | 1n);
+      this.state.expect(members, name, token, randomId(random));
       return { config, founding: { members, name, token } };
     } catch (problem) {
       return { config: given, problem };

@@ -71,7 +71,7 @@ spec:
         {{- if and $isRestored $restore.identitySecret }}
         - --identity=/etc/etcd/identity/key
         {{- end }}
-        {{- /* Without the flag, a restore from a bucket raises the default above all revisions there. */}}
+        {{- /* Without the flag, the new revision follows from the clock. */}}
         {{- if and $isRestored (ne (int64 (dig "bumpRevision" 1000000000 $restore)) 1000000000) }}
         - {{ include "etcdx.flag" (list "bump-revision" $restore.bumpRevision) }}
         {{- end }}

@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import { isBucketUrl } from "../../../base/bucket-url.ts";
 import { counted } from "../../../base/counted.ts";
 import type { ChosenBackup } from "../../../cli/util/chosen-backup.ts";
-import { bumpAbove, type RestoreRequest } from "../../../offline/restore.ts";
+import { bumpAbove, REVISIONS_AHEAD, type RestoreRequest } from "../../../offline/restore.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 import { archiveDirectory, contradictedText, segmentAt } from "../../../recovery/files/index.ts";
 import { backupsNextTo, describeBackup, markBeside } from "../../../recovery/read/backups.ts";
@@ -23,8 +23,28 @@ export interface SourceReport {
   readonly doubts: readonly string[];
 }
 
-/** The default bump: above every revision of the other timelines, and of this one. */
-export function bumpFor({ catalog, path, target }: ChosenBackup) {
+/**
+ * The part of a request that lets the clock choose the revision. `bumpRevision` is what several members get
+ * that etcd or an earlier release starts. They may have different files next to a named one, and need the same.
+ * @param known a revision that clients have seen, apart from those of the backups
+ */
+export function defaultBump(snapshot: string, chosen: ChosenBackup | undefined, known = 0) {
+  const seenRevision = Math.max(known, chosen?.catalog.highestRevision ?? highestNextTo(snapshot));
+  const bumpRevision = chosen === undefined ? REVISIONS_AHEAD : bumpFor(chosen);
+  return { bumpRevision, history: { kind: "new", seenRevision } } as const;
+}
+
+export function hasDefaultBump({ history }: RestoreRequest): boolean {
+  return history?.kind === "new" && history.seenRevision !== undefined;
+}
+
+function highestNextTo(snapshot: string): number {
+  const backups = existsSync(snapshot) ? backupsNextTo(new NodeDisk(), snapshot) : [];
+  return Math.max(0, ...backups.map(({ revision = 0 }) => revision));
+}
+
+/** Above every revision of the other timelines, and of this one. */
+function bumpFor({ catalog, path, target }: ChosenBackup) {
   const named = catalog.bases.find((base) => base.path === path)?.revision;
   const span = catalog.timelines.find(({ timeline }) => timeline === catalog.timeline);
   const revision = named ?? (target?.kind === "revision" ? target.revision : span?.lowestRevision);
@@ -41,16 +61,12 @@ export function sourceReport(
     if (!existsSync(snapshot)) return { lines: [], doubts: [] };
     const disk = new NodeDisk();
     const backup = describeBackup(disk, snapshot);
-    const highest = Math.max(
-      0,
-      ...backupsNextTo(disk, snapshot).map(({ revision = 0 }) => revision),
-    );
     const mark = markBeside(disk, backup);
     return {
       lines: [sourceText(backup)],
       doubts: [
         ...(mark ? [contradictedText(snapshot, mark)] : []),
-        ...reusedRevisions(request, backup.revision, highest),
+        ...reusedRevisions(request, backup.revision, highestNextTo(snapshot)),
       ],
     };
   }
@@ -139,9 +155,10 @@ function timelineLines(catalog: ChosenTimeline): string[] {
   ];
 }
 
-/** Where the bump cannot protect clients. */
+/** Where a bump that does not follow the clock cannot protect clients. */
 function reusedRevisions(request: RestoreRequest, revision: number | undefined, highest: number) {
-  const { bumpRevision } = request;
+  const { bumpRevision, format } = request;
+  if (hasDefaultBump(request) && format === "etcdx") return [];
   if (bumpRevision === 0 || revision === undefined || highest < revision + bumpRevision) return [];
   return [
     `a backup in that directory has revision ${highest}, so clients may have seen the revisions that ` +

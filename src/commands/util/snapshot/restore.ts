@@ -22,6 +22,7 @@ import type { RestoreNote } from "../../../offline/build/restore-build.ts";
 import {
   bumpAbove,
   checkTargets,
+  type InitialMember,
   REVISIONS_AHEAD,
   type RestoreRequest,
   restoredMembers,
@@ -32,8 +33,15 @@ import { createHostLookup } from "../../../platform/host-lookup.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 import { readIdentities } from "../../../recovery/read/identities.ts";
 import { type Target, targetText } from "../../../recovery/read/target.ts";
-import { bumpFor, replayReport, type SourceReport, sourceReport } from "./restore-source.ts";
+import {
+  defaultBump,
+  hasDefaultBump,
+  replayReport,
+  type SourceReport,
+  sourceReport,
+} from "./restore-source.ts";
 
+export const DEFAULT_TOKEN = "etcd-cluster";
 const MAP_BYTES = 10_737_418_240n;
 
 export const restore = command({
@@ -42,6 +50,7 @@ export const restore = command({
   description: `Restores a snapshot to a data directory for a member of a new cluster.
 
 Restore the same file for every member of the new cluster, each with its own name and peer URLs.
+etcdx restore takes them from the member's configuration.
 The directory is in the format of etcdx. With --format go, and as etcdutl, it is in the format of Go
 etcd, which etcdx can start from too. A failed restore leaves nothing behind.
 
@@ -71,7 +80,7 @@ That file has the bumped revision, marked as compacted, so its restore needs no 
       value: "default=http://localhost:2380",
     }),
     "initial-cluster-token": textFlag("token that distinguishes the new cluster from others", {
-      value: "etcd-cluster",
+      value: DEFAULT_TOKEN,
     }),
     "initial-advertise-peer-urls": textFlag("peer URLs of this member", {
       value: "http://localhost:2380",
@@ -96,7 +105,7 @@ That file has the bumped revision, marked as compacted, so its restore needs no 
     force: forceFlag,
     "bump-revision": uintFlag(
       "increase the revision by this amount, so that clients that saw later revisions get a " +
-        "compaction error; 0 disables. With --from, the default grows to exceed all revisions there",
+        "compaction error; 0 disables. Unless it is set, the new revision follows from the clock",
       BigInt(REVISIONS_AHEAD),
     ),
   },
@@ -119,6 +128,25 @@ async function run(call: Call): Promise<number> {
   const backup = await chosenBackup(values, target);
   const request = restoreRequest(call, backup);
   if (values.changed("output")) return restoreFile(call, request, backup);
+  const members = await checkedMembers(terminal, request);
+  const disk = new NodeDisk();
+  checkTargets(disk, request);
+  const isHelped = isPersonHelped(call.program, terminal);
+  const fields = describeRestore(request, values);
+  const print = (lines: readonly string[]): void => {
+    for (const line of lines) terminal[isHelped ? "out" : "error"](`${line}\n`);
+  };
+  if (call.program.isExact !== true) tell(call, sourceReport(request, backup), print);
+  if (backup !== undefined && members.length > 1) print(durationWarnings(values, backup.point));
+  if (!isHelped) logToConsole(terminal, `${CALLER}:306`, "restoring snapshot", fields);
+  const reached = await buildDirectory(call, request, members, { print, logsSteps: !isHelped });
+  if (isHelped) terminal.out(resultOf(request, reached, members.length));
+  else logToConsole(terminal, `${CALLER}:334`, "restored snapshot", fields);
+  return ExitCode.success;
+}
+
+/** The members of the new cluster, after etcd's checks of the names and URLs. */
+export function checkedMembers(terminal: Terminal, request: RestoreRequest) {
   const addressOf = createHostLookup({
     failed: (host, error) => {
       const fields = [
@@ -134,38 +162,48 @@ async function run(call: Call): Promise<number> {
       );
     },
   });
-  const members = await restoredMembers(request, addressOf);
-  const disk = new NodeDisk();
-  checkTargets(disk, request);
-  const isHelped = isPersonHelped(call.program, terminal);
-  const fields = describeRestore(request, values);
-  const print = (lines: readonly string[]): void => {
-    for (const line of lines) terminal[isHelped ? "out" : "error"](`${line}\n`);
-  };
-  if (call.program.isExact !== true) tell(call, sourceReport(request, backup), print);
-  if (backup !== undefined && members.length > 1) print(durationWarnings(values, backup.point));
-  if (!isHelped) logToConsole(terminal, `${CALLER}:306`, "restoring snapshot", fields);
-  let revision = 0;
+  return restoredMembers(request, addressOf);
+}
+
+/** The revisions of a restored directory. */
+interface Reached {
+  /** Before any bump. */
+  readonly state: number;
+  /** Undefined if the first start chooses it. */
+  readonly first: number | undefined;
+}
+
+/** Creates the data directory, unless the replay raises a doubt. */
+export async function buildDirectory(
+  call: Call,
+  request: RestoreRequest,
+  members: readonly InitialMember[],
+  { print, logsSteps }: { print: (lines: readonly string[]) => void; logsSteps: boolean },
+): Promise<Reached> {
+  let reached: Reached = { state: 0, first: undefined };
+  let bump = 0;
   const doubts: string[] = [];
   const note = (about: RestoreNote): void => {
-    if (about.kind === "reached") revision = about.revision;
+    if (about.kind === "raised") bump = about.by;
+    if (about.kind === "reached") {
+      const { revision, isBumpedAtStart } = about;
+      reached = { state: revision - bump, first: isBumpedAtStart ? undefined : revision };
+    }
     if (about.kind === "replayed") {
       const report = replayReport(request, about);
       print(report.lines);
       doubts.push(...report.doubts);
     }
     // The other steps are the same each time.
-    if (!isHelped || about.kind === "rescued") logNote(terminal, about, request);
+    if (logsSteps || about.kind === "rescued") logNote(call.terminal, about, request);
   };
   await longWork(call, { isOfEtcd: true, note }, (outside) =>
-    restoreSnapshot(disk, request, members, {
+    restoreSnapshot(new NodeDisk(), request, members, {
       ...outside,
       confirm: () => call.reporter.refuseUnlessForced(...doubts),
     }),
   );
-  if (isHelped) terminal.out(resultOf(request, revision, members.length));
-  else logToConsole(terminal, `${CALLER}:334`, "restored snapshot", fields);
-  return ExitCode.success;
+  return reached;
 }
 
 function tell(call: Call, report: SourceReport, print: (lines: readonly string[]) => void): void {
@@ -200,7 +238,7 @@ async function restoreFile(
   const { values, terminal } = call;
   // The file is for etcd, which tells watchers about a bump only if it is marked as compacted.
   const request = { ...given, keepsHistory: false };
-  const { archive, identities = [], bumpRevision } = request;
+  const { archive, identities = [] } = request;
   invariant(archive !== undefined, "--output needs a target");
   const output = values.ownText("output");
   const print = (lines: readonly string[]): void => {
@@ -208,15 +246,21 @@ async function restoreFile(
   };
   tell(call, sourceReport(request, backup), print);
   let revision = 0;
+  let { bumpRevision } = request;
   let doubts: readonly string[] = [];
   const note = (about: RestoreNote): void => {
+    if (about.kind === "raised") bumpRevision = about.by;
     if (about.kind !== "replayed") return;
     revision = about.revision;
     const report = replayReport(request, about);
     print(report.lines);
     ({ doubts } = report);
   };
-  const job = { archive: { ...archive, identities }, bumpRevision };
+  const job = {
+    archive: { ...archive, identities },
+    bumpRevision,
+    followsClock: hasDefaultBump(request),
+  };
   await longWork(call, { isOfEtcd: true, note }, (outside) =>
     restoreToFile(new NodeDisk(), output, job, {
       ...outside,
@@ -246,7 +290,7 @@ function durationWarnings(values: FlagValues, point: Target): string[] {
 /** Describes the restored data directory, and how to start its member. */
 function resultOf(
   { dataDir, walDir, name }: RestoreRequest,
-  revision: number,
+  { state, first }: Reached,
   count: number,
 ): string {
   const place = `--data-dir ${dataDir}${walDir === "" ? "" : ` --wal-dir ${walDir}`}`;
@@ -254,7 +298,8 @@ function resultOf(
     count > 1
       ? `Restore it for the other members too, then start each with its old flags, but ${place}`
       : `Start it with: etcdx server --name ${name} ${place}`;
-  return `Restored revision ${revision} to ${dataDir}\n${start}\n`;
+  const bump = first === undefined ? "; the first start bumps it" : "";
+  return `Restored revision ${first ?? state} to ${dataDir}${bump}\n${start}\n`;
 }
 
 function logNote(terminal: Terminal, note: RestoreNote, request: RestoreRequest): void {
@@ -309,10 +354,9 @@ function restoreRequest(
     );
   const isEtcdutl = program.isExact === true;
   const format = directoryFormat(values, isEtcdutl);
-  const options = revisionOptions(values, isEtcdutl);
+  const { isNewHistory, ...options } = revisionOptions(values, isEtcdutl);
   // etcd would answer a read of a lost revision with an older value.
   const keepsHistory = options.keepsHistory && !(format === "go" && options.bumpRevision > 0);
-  // Members that restore a named file may have different files next to it, and need the same bump.
   const isDefaultBump = options.bumpRevision > 0 && !values.changed("bump-revision");
   const name = values.text("name");
   return {
@@ -329,7 +373,8 @@ function restoreRequest(
     skipsHashCheck: values.bool("skip-hash-check"),
     ...options,
     keepsHistory,
-    ...(backup && isDefaultBump && { bumpRevision: bumpFor(backup) }),
+    history: { kind: isNewHistory ? "new" : "etcdutl" },
+    ...(isDefaultBump && defaultBump(snapshot, backup)),
   };
 }
 
@@ -355,8 +400,8 @@ function revisionOptions(values: FlagValues, isEtcdutl: boolean) {
   const bumpRevision = bumpedBy(values, isEtcdutl);
   const keepsHistory = !values.bool("mark-compacted");
   const isAsEtcdutl = bumpRevision === 0 || (!keepsHistory && values.changed("bump-revision"));
-  const hasOwnId = !isEtcdutl && (!isAsEtcdutl || values.ownText("from") !== "");
-  return { bumpRevision, keepsHistory, salt: hasOwnId ? "restored" : undefined };
+  const isNewHistory = !isEtcdutl && (!isAsEtcdutl || values.ownText("from") !== "");
+  return { bumpRevision, keepsHistory, isNewHistory };
 }
 
 /** The revision bump. etcdutl requires both flags together. */

@@ -59,7 +59,7 @@ export const statefulSetPrepare = command({
     identity: identityFlag,
     force: forceFlag,
     "bump-revision": uintFlag(
-      "increase the snapshot's revision by this amount",
+      "increase the snapshot's revision by this amount; unless it is set, the new revision follows from the clock",
       BigInt(REVISIONS_AHEAD),
     ),
   },
@@ -169,7 +169,7 @@ function restoreCommand({ values }: Call): string[] {
     ...(snapshot === "" ? [] : [snapshot]),
     ...given.map((name) => `--${name}=${values.text(name)}`),
     ...(values.bool("force") ? ["--force"] : []),
-    // With --from, the default grows to exceed all revisions there.
+    // Without the flag, the revision follows from the clock.
     ...(values.changed("bump-revision") ? [bump] : []),
   ];
 }
