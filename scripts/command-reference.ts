@@ -14,6 +14,7 @@ import { ctlProgram } from "../src/commands/ctl/index.ts";
 import { devHelp } from "../src/commands/dev/run.ts";
 import { initHelp } from "../src/commands/init/help.ts";
 import { observe, observeProgram } from "../src/commands/observe/command.ts";
+import { restore, restoreProgram } from "../src/commands/restore/command.ts";
 import { gateway } from "../src/commands/server/gateway.ts";
 import { grpcProxy } from "../src/commands/server/grpc-proxy.ts";
 import { serverHelp } from "../src/commands/server/help.ts";
@@ -38,6 +39,7 @@ export function commandFiles(version: string): Record<string, string> {
     ...initHelp,
     commandHelp(observeProgram, observe, "observe"),
     commandHelp(backupProgram, backup, "backup"),
+    commandHelp(restoreProgram, restore, "restore"),
   ];
   const manifest = createManifest(topics, others, version);
   return {

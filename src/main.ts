@@ -56,6 +56,8 @@ async function runTopic(words: readonly string[]): Promise<number> {
       return (await import("./commands/observe/index.ts")).runObserveProgram(words);
     case "backup":
       return (await import("./commands/backup/index.ts")).runBackupProgram(words);
+    case "restore":
+      return (await import("./commands/restore/index.ts")).runRestoreProgram(words);
     case "dev":
       return (await import("./commands/dev/run.ts")).runDev(rest);
     case "init":
@@ -100,6 +102,7 @@ const TOPICS = [
   "doctor",
   "init",
   "observe",
+  "restore",
   "server",
   "top",
   "undo",

@@ -19,7 +19,7 @@ import type { Terminal } from "./terminal/terminal.ts";
 
 const STATUS = ["etcdx top --once", "etcdx ctl endpoint status"];
 const BACKUP = ["etcdx ctl snapshot save", "etcdx util snapshot list"];
-const RESTORE = ["etcdx util snapshot restore", "etcdx ctl undo"];
+const RESTORE = ["etcdx restore", "etcdx util snapshot restore", "etcdx ctl undo"];
 const DELETE = ["etcdx ctl del"];
 const SEARCH = ["etcdx ctl grep"];
 
@@ -46,7 +46,6 @@ const INTENDED: ReadonlyMap<string, readonly string[]> = new Map([
   ["etcdx util backup", BACKUP],
   ["etcdx ctl snapshot list", ["etcdx util snapshot list"]],
   ["etcdx util snapshot save", ["etcdx ctl snapshot save"]],
-  ["etcdx restore", RESTORE],
   ["etcdx ctl restore", RESTORE],
   ["etcdx -v", ["etcdx --version"]],
   ["etcdx -V", ["etcdx --version"]],

@@ -21,6 +21,7 @@ const topics: Readonly<Record<string, string>> = {
   doctor: "diagnosis of the cluster",
   init: "certificates and configuration of a cluster",
   observe: "continuous backups of a cluster, without a vote",
+  restore: "restore of a member from its backups",
   server: "server (etcd)",
   top: "live view of the cluster",
   undo: "revert of a change",

@@ -5,7 +5,7 @@
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { contradictedError } from "../../recovery/files/index.ts";
 import { newestBackup } from "../../recovery/read/backups.ts";
-import { readCatalog } from "../../recovery/read/catalog.ts";
+import { type Catalog, readCatalog } from "../../recovery/read/catalog.ts";
 import {
   type ChosenTimeline,
   chooseTimeline,
@@ -43,9 +43,18 @@ export async function chosenBackup(
   const unixMs = at === "" ? Number.POSITIVE_INFINITY : pointInTime("at", at);
   const point: Target = target ?? (at === "" ? { kind: "latest" } : { kind: "time", unixMs });
   const all = await readCatalog(new NodeDisk(), location);
-  const catalog = chooseTimeline(all, point, wanted);
-  if (target !== undefined) return { catalog, path: undefined, target, point };
-  const path = backupAt(catalog, unixMs);
+  return chooseBackup(all, point, { isExact: target !== undefined, timeline: wanted });
+}
+
+/** @param isExact whether the archive must reach the point; otherwise the newest state before it will do */
+export function chooseBackup(
+  all: Catalog,
+  point: Target,
+  { isExact, timeline }: { readonly isExact: boolean; readonly timeline: string },
+): ChosenBackup {
+  const catalog = chooseTimeline(all, point, timeline);
+  if (isExact) return { catalog, path: undefined, target: point, point };
+  const path = backupAt(catalog, point.kind === "time" ? point.unixMs : Number.POSITIVE_INFINITY);
   const later = laterPoint(catalog, path, point);
   const mark = catalog.bases.find((base) => base.path === path)?.contradiction;
   if (later === undefined && mark !== undefined) throw contradictedError(path, mark);

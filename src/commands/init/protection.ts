@@ -39,12 +39,22 @@ export function checkProtection({
  * @throws {Error} that quotes no line
  */
 export function environmentText(text: string): string {
+  return environmentLines(text)
+    .map((line) => line.replace(/^(\w+=)(.*)$/, (_, name, value) => name + quoted(unquoted(value))))
+    .join("\n");
+}
+
+/** @throws {Error} that quotes no line */
+export function environmentVariables(text: string): Map<string, string> {
+  const pairs = environmentLines(text).map((line) => /^(\w+)=(.*)$/.exec(line) ?? []);
+  return new Map(pairs.flatMap(([, name, value = ""]) => (name ? [[name, unquoted(value)]] : [])));
+}
+
+function environmentLines(text: string): string[] {
   const lines = text.split(/\r\n?|\n/).map((line) => line.replace(/^\s*(?:export\s+)?/, ""));
   const wrong = lines.findIndex((line) => !/^(?:$|#|[A-Za-z_]\w*=)/.test(line));
   if (wrong >= 0) throw new Error(`line ${wrong + 1} of --environment-file is not NAME=VALUE`);
-  return lines
-    .map((line) => line.replace(/^(\w+=)(.*)$/, (_, name, value) => name + quoted(unquoted(value))))
-    .join("\n");
+  return lines;
 }
 
 /** A value as systemd reads it, which expands nothing, but without a comment after it. */
