@@ -40,7 +40,10 @@ export function readMemberConfig(values: FlagValues): ServerConfig {
  * Adds the service's variables to those of this process. The caller's own ones win, since a member's
  * credentials may not be allowed to read.
  */
-export function loadEnvironment(values: FlagValues, environment: NodeJS.ProcessEnv): void {
+export function loadEnvironment(
+  values: Pick<FlagValues, "text" | "changed">,
+  environment: NodeJS.ProcessEnv,
+): void {
   const { dir, name } = parse(values.text("config-file"));
   const file = values.text("environment-file") || join(dir, name, ENVIRONMENT_FILE);
   if (!values.changed("environment-file") && !existsSync(file)) return;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { resolve } from "node:path";
 import { withoutCredentials } from "../../base/bucket-url.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import type { Call } from "../../cli/command.ts";
@@ -13,6 +14,7 @@ import { NodeDisk } from "../../platform/node-disk.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { readIdentities } from "../../recovery/read/identities.ts";
 import { targetText } from "../../recovery/read/target.ts";
+import type { ServerConfig } from "../../server/config/index.ts";
 import { buildDirectory, checkedMembers, DEFAULT_TOKEN } from "../util/snapshot/restore.ts";
 import { defaultBump, sourceReport } from "../util/snapshot/restore-source.ts";
 import { readMemberConfig } from "./member-config.ts";
@@ -21,7 +23,7 @@ import { chooseSource, type Source } from "./source.ts";
 export async function runRestore(call: Call): Promise<number> {
   const { values, terminal } = call;
   const config = readMemberConfig(values);
-  const label = new Date(systemClock.unixMs()).toISOString().replaceAll(/[-:]|\.\d+/g, "");
+  const label = new Date(systemClock.unixMs()).toISOString().replaceAll(/[-:]/g, "");
   const paths = dataPaths(config.dataDir, config.walDir);
   await using old = await ReplacedMember.lock(new NodeDisk(), paths, label);
   const remains = old.remains();
@@ -47,7 +49,7 @@ export async function runRestore(call: Call): Promise<number> {
     for (const line of lines) terminal.out(`${line}\n`);
   };
   const report = sourceReport(request, backup);
-  print([...report.lines, ...planLines(source, config.name, members, old)]);
+  print([...report.lines, ...planLines(source, config, members, old)]);
   call.reporter.refuseUnlessForced(
     ...report.doubts,
     ...source.doubts,
@@ -69,7 +71,7 @@ export async function runRestore(call: Call): Promise<number> {
 
 function planLines(
   { snapshot, backup }: Source,
-  name: string,
+  { name, dataDir }: ServerConfig,
   members: readonly InitialMember[],
   old: ReplacedMember,
 ): string[] {
@@ -78,7 +80,7 @@ function planLines(
   return [
     `The plan for ${name}:`,
     `- restore ${withoutCredentials(snapshot)}${until}; the cluster loses all later writes`,
-    `- make it a member of a new cluster of ${list}`,
+    `- make ${resolve(dataDir)} the directory of ${name} in a new cluster of ${list}`,
     ...old.moves.map(({ path, aside }) => `- move ${path} to ${aside}`),
   ];
 }

@@ -43,6 +43,7 @@ export {
   type RestoredData,
   type RestoredPeer,
   type RestoreOffer,
+  type RestoreStep,
   restoredClusterId,
   restoreStep,
 } from "./restore.ts";

@@ -73,7 +73,8 @@ export type RestoreStep =
   | { readonly kind: "choose"; readonly history: History }
   /** Write the history into the store and the WAL, and start. */
   | { readonly kind: "begin"; readonly history: History }
-  | { readonly kind: "wait"; readonly reason: string };
+  /** `isUsual` if it only waits for the others to start. */
+  | { readonly kind: "wait"; readonly reason: string; readonly isUsual: boolean };
 
 export function offerOf(own: RestoredData, unixMs: number): RestoreOffer {
   const { state, stateRevision, ticket, chosen, seenRevision, written } = own;
@@ -96,10 +97,10 @@ export function restoreStep(view: RestoreView): RestoreStep {
   // A quorum shows that this ID has not voted there. It also ends a tie between two members that have chosen.
   const serving = open.find((history) => runningIn(history, view).length >= quorum);
   if (serving !== undefined) return { kind: "choose", history: serving };
-  if (own.chosen !== undefined) return { kind: "wait", reason: waitReason(view) };
+  if (own.chosen !== undefined) return waitStep(view);
   const inviting = open.find((history) => invites(history, view));
   if (inviting !== undefined) return { kind: "choose", history: inviting };
-  return foundingStep(view, open) ?? { kind: "wait", reason: waitReason(view) };
+  return foundingStep(view, open) ?? waitStep(view);
 }
 
 /** The waiting member with the lowest ID chooses, once a quorum waits. */
@@ -149,7 +150,16 @@ function invites(history: History, view: RestoreView): boolean {
   return lists.length > 0 && !lists.flat().some(isStarted);
 }
 
-function waitReason({ own, peers, memberCount }: RestoreView): string {
+function waitStep(view: RestoreView): RestoreStep {
+  const { memberCount } = view;
+  const mistake = mistakeIn(view);
+  const reason =
+    `a restored cluster begins once ${majorityOf(memberCount)} of its ${memberCount} members have started from the same ` +
+    "state: restore and start the others, or if they have all started, restore all of them again";
+  return { kind: "wait", reason: mistake ?? reason, isUsual: mistake === undefined };
+}
+
+function mistakeIn({ own, peers, memberCount }: RestoreView): string | undefined {
   const quorum = majorityOf(memberCount);
   const names = (some: readonly RestoredPeer[]): string => some.map(({ name }) => name).join(", ");
   const clusters = Map.groupBy(peers, ({ running }) => running?.clusterId);
@@ -163,12 +173,7 @@ function waitReason({ own, peers, memberCount }: RestoreView): string {
   const differing = peers.filter(
     ({ offer, running }) => running === undefined && (offer ?? own).state !== own.state,
   );
-  if (differing.length === 0) {
-    return (
-      `a restored cluster begins once ${quorum} of its ${memberCount} members have started from the same ` +
-      "state: restore and start the others, or if they have all started, restore all of them again"
-    );
-  }
+  if (differing.length === 0) return undefined;
   const revisions = differing.map(({ offer }) => (offer ?? own).stateRevision);
   return (
     `this member was restored to revision ${own.stateRevision}, and ${names(differing)} to another state ` +

@@ -10,6 +10,7 @@ import {
   offerOf,
   type RestoredData,
   type RestoredPeer,
+  type RestoreStep,
   restoreStep,
 } from "../../core/startup/index.ts";
 import { decodeRestoreOffer, encodeRestored } from "../../member/index.ts";
@@ -89,7 +90,7 @@ export class RestoredStart {
         record(this.#data);
         continue;
       }
-      this.#report(step.reason);
+      this.#report(step);
       timeoutMs = Math.min(2 * timeoutMs, TIMEOUT_MS_MAX);
       await pause(timers, PAUSE_MS);
     }
@@ -128,12 +129,12 @@ export class RestoredStart {
     return [];
   }
 
-  #report(reason: string): void {
+  #report({ reason, isUsual }: Extract<RestoreStep, { kind: "wait" }>): void {
     const { clock, logger, waiting } = this.#dependencies;
     const atMs = clock.monotonicMs();
     if (reason === this.#logged.reason && atMs - this.#logged.atMs < REPEAT_LOG_MS) return;
     // The members seldom start at the same moment, so the first wait is no warning.
-    const level = this.#logged.reason === "" ? "info" : "warn";
+    const level = isUsual && reason !== this.#logged.reason ? "info" : "warn";
     this.#logged = { reason, atMs };
     waiting(reason);
     logger.log(level, CALLER, "waiting for the other restored members", { step: reason });
