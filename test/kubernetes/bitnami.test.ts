@@ -53,11 +53,10 @@ test.runIf(canRun)("keys, users and permissions move from Bitnami's chart", asyn
   await release.run(`${old} user add root:first && ${old} user grant-role root root
     ${old} user add app:second && ${old} role add app && ${old} user grant-role app app
     ${old} role grant-permission app --prefix readwrite key && ${old} auth enable`);
-  const put = await release.run(`${old} --user app:second put key-2 b -w json`);
-  const revision = JSON.parse(put).header.revision + 1_000_000_000;
+  await release.run(`${old} --user app:second put key-2 b`);
 
   const output = await release.run(procedure("Move the data", "bitnami.md").join(""), { OLD });
-  expect(output).toContain(`app\nroot\n"Revision" : ${revision}`);
+  expect(output).toMatch(/app\nroot\n"Revision" : \d{14}/);
   expect(await release.pods()).toEqual([true, true, true]);
   const app = "kubectl exec etcd-2 -c etcd -- etcdx ctl --user app:second";
   expect(await release.run(`${app} get --prefix key`)).toBe("key-1\na\nkey-2\nb");

@@ -85,6 +85,6 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
     await release.settled();
     const after = await release.read();
     expect(after.clusterId).not.toBe(before.clusterId);
-    expect(after.revision).toBe(before.revision + 1_000_000_000);
+    expect(after.revision).toBeGreaterThan(before.revision + 1_000_000_000);
   });
 });

@@ -298,3 +298,13 @@ test("segments from before a detection by 0.2.0 belong to the superseded backups
     "a",
   ]);
 });
+
+test("a revision means one of two restores that followed the clock within minutes", () => {
+  const clock = 22_092_480_000_000;
+  const first: Life = ["b.2.1", 110, 120, clock, clock + 50];
+  const second: Life = ["c.2.1", 130, 140, clock + 2_000_000, clock + 2_000_050];
+  const fork: Life = ["b.3.1", 130, 140, clock + 30, clock + 40];
+  const target = { kind: "revision", revision: clock + 20 } as const;
+  expect(meant(target, first, second)).toEqual(["b.2.1"]);
+  expect(meant(target, first, fork)).toEqual(["b.2.1", "b.3.1"]);
+});

@@ -14,6 +14,7 @@ import {
 import { basename, join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { expect, test, vi } from "vitest";
+import { revisionAfterRestore } from "../../../src/base/revision-key.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { listArchive } from "../../../src/recovery/files/index.ts";
 import { metricsText } from "../../support/harness/metrics.ts";
@@ -57,13 +58,14 @@ test("--archive and --archive-interval: a revision, a time or the latest state i
   await etcd.put("/last", "written just before the stop");
   await stop();
   for (const to of [String(revision), time.toISOString()]) {
+    const earliest = revisionAfterRestore(0, Date.now());
     const member = await restored("--from", directory, "--to", to);
     expect(await member.values("/")).toBe("/a=1 /leased=1");
     expect((await member.ctl("user", "list")).stdout).toBe("ann\n");
     expect((await member.ctl("lease", "timetolive", lease, "--keys")).stdout).toContain(
       "[/leased]",
     );
-    expect(await member.etcd.put("/b", "")).toBe(1_000_000_000 + revision + 1);
+    expect(await member.etcd.put("/b", "")).toBeGreaterThan(earliest);
   }
   const latest = await restored("--from", directory, "--to", "latest");
   expect(await latest.values("/")).toBe("/a=2 /last=written just before the stop");

@@ -28,6 +28,7 @@ import { type StartedMember, startMember } from "../flags/started-member.ts";
 /** At revision 35. */
 const SNAPSHOT = join(import.meta.dirname, "../../support/fixtures/etcd-3.7.1/snapshot.db");
 const BUMP = 1_000_000_000;
+const EXACT = `--bump-revision=${BUMP}`;
 const PATIENCE = { timeout: 60_000, interval: 20 };
 
 const util = (...words: readonly string[]) => runOwn(utilProgram, ["snapshot", ...words]);
@@ -53,7 +54,7 @@ async function ownSnapshot(...commands: readonly string[]): Promise<string> {
 
 test("after a restore the history is readable, and the skipped revisions are compacted", async () => {
   const { clientUrl, client } = await startMember(
-    `--data-dir=${await restore(await ownSnapshot())}`,
+    `--data-dir=${await restore(await ownSnapshot(), EXACT)}`,
   );
   const etcd = new Etcd(clientUrl);
   onTestFinished(() => etcd.close());
@@ -81,7 +82,7 @@ test("after a restore the history is readable, and the skipped revisions are com
 
 test("history, undo, du and diff work across the revisions that a restore skipped", async () => {
   const { clientUrl } = await startMember(
-    `--data-dir=${await restore(await ownSnapshot("compaction 3"))}`,
+    `--data-dir=${await restore(await ownSnapshot("compaction 3"), EXACT)}`,
   );
   const ctl = async (line: string): Promise<string> => {
     const words = [...line.split(" "), `--endpoints=${clientUrl}`];

@@ -6,6 +6,7 @@ import { cpSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } fro
 import { basename, join } from "node:path";
 import { generateHybridIdentity, identityToRecipient } from "age-encryption";
 import { expect, test, vi } from "vitest";
+import { revisionAfterRestore } from "../../../src/base/revision-key.ts";
 import { decodeSegment, encodeSegment } from "../../../src/core/archive/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { createSha256 } from "../../../src/platform/sha256.ts";
@@ -69,15 +70,17 @@ test("a restore replaces its source, exceeds its revisions, and is in doubt afte
   await stop();
   const from = ["--from", directory];
   const second = join(tempDir(), "second");
+  const earliest = revisionAfterRestore(0, Date.now());
   await snapshot("restore", ...from, "--to=latest", "--data-dir", second);
-  expect(await runOn(second, directory, 2, "restored")).toBe(BUMP + 4);
+  const served = await runOn(second, directory, 2, "restored");
+  expect(served).toBeGreaterThan(earliest);
   const [old = "", next = ""] = await timelinesIn(directory);
   expect((await restore(...from, "--to=latest")).stderr).toMatch(
     new RegExp(`Warning: using timeline ${next}.*\\n  --timeline ${old} .*, [1-9]\\d* backups?\\)`),
   );
-  expect(await (await restored(...from, "--to=2")).etcd.put("k", "")).toBe(2 * BUMP + 3);
+  expect(await (await restored(...from, "--to=2")).etcd.put("k", "")).toBeGreaterThan(served);
   expect((await restore(...from, "--to=2", `--bump-revision=${BUMP}`)).stderr).toContain(
-    `--bump-revision ${2 * BUMP}\nNothing was changed`,
+    `--bump-revision ${(Math.round(served / BUMP) + 1) * BUMP}\nNothing was changed`,
   );
 
   await vi.waitFor(

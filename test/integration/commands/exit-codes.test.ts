@@ -7,7 +7,14 @@ import { once } from "node:events";
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { crc32, deflateRawSync, gzipSync, zstdCompressSync } from "node:zlib";
+import {
+  constants,
+  crc32,
+  deflateRawSync,
+  deflateSync,
+  gzipSync,
+  zstdCompressSync,
+} from "node:zlib";
 import { Encrypter, generateX25519Identity, identityToRecipient } from "age-encryption";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { ownProgram } from "../../../src/cli/own-program.ts";
@@ -270,6 +277,8 @@ describe("a snapshot file", () => {
   test.each([
     ["gzip", gzipSync],
     ["zstd", zstdCompressSync],
+    ["zlib", deflateSync],
+    ["zstd with a window of 256 MiB", withLongWindow],
     ["zip", zipped],
   ])("is read as %s, also inside encryption", async (_, pack: (bytes: Buffer) => Buffer) => {
     const { path, bytes } = await saved();
@@ -305,8 +314,8 @@ function zipped(content: Buffer, crc = crc32(content)): Buffer {
   const data = deflateRawSync(content);
   const words = (...values: number[]) => Buffer.from(Uint32Array.from(values).buffer);
   const halves = (...values: number[]) => Buffer.from(Uint16Array.from(values).buffer);
-  const facts = [halves(20, 0, 8, 0, 0), words(crc, data.length, content.length), halves(1, 0)];
-  const name = Buffer.from("s");
+  const facts = [halves(20, 0, 8, 0, 0), words(crc, data.length, content.length), halves(2, 0)];
+  const name = Buffer.from("/s");
   const local = Buffer.concat([words(0x04034b50), ...facts, name, data]);
   const central = Buffer.concat([
     words(0x02014b50),
@@ -323,4 +332,12 @@ function zipped(content: Buffer, crc = crc32(content)): Buffer {
     halves(0),
   ];
   return Buffer.concat([local, central, ...end]);
+}
+
+/** The compressor would shrink the window to the size of the content. */
+function withLongWindow(content: Buffer): Buffer {
+  const frame = zstdCompressSync(content, { params: { [constants.ZSTD_c_contentSizeFlag]: 0 } });
+  const [windowDescriptorAt, windowLog] = [5, 28];
+  frame[windowDescriptorAt] = (windowLog - 10) << 3;
+  return frame;
 }

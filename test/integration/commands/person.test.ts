@@ -193,8 +193,8 @@ test("a restore tells what there is now, and how it starts", async () => {
   expect(await runProgram(program, words, { environment: {}, terminal })).toBe(0);
   const [source, ...result] = terminal.stdout.split("\n");
   expect(source).toMatch(/^Snapshot .*snapshot\.db, modified \S+Z \(.+\), revision 35$/);
-  expect(result.join("\n")).toBe(
-    `Restored revision 1000000035 to ${dataDir}\n` +
+  expect(result.join("\n").replace(/\d{14}/, "<clock>")).toBe(
+    `Restored revision <clock> to ${dataDir}\n` +
       `Start it with: etcdx server --name default --data-dir ${dataDir}\n`,
   );
   expect(stripVTControlCharacters(terminal.stderr)).not.toContain("info");

@@ -137,7 +137,7 @@ describe("the name decides which program runs", () => {
     const complete = async (...words: string[]): Promise<string> =>
       (await run(join(bin, "etcdx"), "__completeNoDesc", ...words)).stdout;
     expect(await complete("")).toMatch(
-      /^backup\nchanges\nctl\ndev\ndoctor\ninit\nobserve\nserver\ntop\nundo\nutil\n:4\n$/,
+      /^backup\nchanges\nctl\ndev\ndoctor\ninit\nobserve\nrestore\nserver\ntop\nundo\nutil\n:4\n$/,
     );
     expect(await complete("ctl", "hi")).toBe("history\n:4\n");
     expect(await complete("ctl", "get", "--snap")).toBe("--snapshot\n:4\n");

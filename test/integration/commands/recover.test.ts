@@ -102,11 +102,13 @@ test("of two directories of five members, the one that knows most is recovered",
   await makeMember(0, 5, ["new1"]);
   await makeMember(1, 5, ["new1", "new2", "new3"]);
   const said = await succeed("recover D/n0 D/n1 --data-dir D/made");
-  expect(said.replace(/:\d{4,5}\b/g, ":<port>")).toMatchInlineSnapshot(`
+  expect(
+    said.replace(/:\d{4,5}\b/g, ":<port>").replace(/\d{14}/, "<clock>"),
+  ).toMatchInlineSnapshot(`
     "D/n0 (n0) goes up to entry 6 of term 2
     D/n1 (n1) goes up to entry 8 of term 2
 
-    Recovered D/n1 to D/made, at revision 1000000038.
+    Recovered D/n1 to D/made, at revision <clock>.
     Acknowledged writes may be missing: those after entry 8.
     The last 3 entries may never have been acknowledged, and will be kept, as by a new leader.
 

@@ -63,7 +63,8 @@ test.runIf(runsAll)("a cluster recovers from quorum loss", options, async () => 
 test.runIf(runsAll)("a prefix, then the cluster, returns to a revision", options, async () => {
   const ofMember = (text: string) => text.replace("etcdx-backup", "etcdx/backups");
   const book = await tlsCluster("archive: true\narchive-interval: 100ms\n");
-  book.add("until ls /var/lib/etcdx/backups/*.db; do sleep 0.2; done", 1);
+  for (const machine of [1, 2, 3])
+    book.add("until ls /var/lib/etcdx/backups/*.db; do sleep 0.2; done", machine);
   book.add("etcdx ctl put /app/db 1; etcdx ctl put /app/flag 1; REVISION=4");
   book.add("etcdx ctl del --prefix /app/; etcdx ctl put /app/flag 2; etcdx ctl compaction 6");
   book.add(
@@ -72,10 +73,8 @@ test.runIf(runsAll)("a prefix, then the cluster, returns to a revision", options
   );
   book.follow("changes.md", "Undo a mistake under a prefix", 1, [], ofMember);
   book.add(`etcdx ctl put lost 1\n${expectKeys("https", "/app/db /app/flag a lost")}`);
-  for (const machine of [1, 2, 3])
-    book.add(`cp -r $MACHINES/n1/var/lib/etcdx/backups /var/lib/etcdx/recovery`, machine);
-  book.add('SOURCE="--from /var/lib/etcdx/recovery --to $REVISION"');
-  book.follow("restore.md", "Members of etcdx", 1, [1]);
+  book.add('SOURCE="--to $REVISION"');
+  book.follow("restore.md", "Members of etcdx");
   book.add(expectKeys("https", "/app/db /app/flag a"));
   await book.run();
 });
@@ -84,6 +83,7 @@ test.runIf(runsAll)("a backup is restored", options, async () => {
   const book = await tlsCluster();
   book.add(`${expectKeys("https", "a")}\netcdx ctl snapshot save backup.db; etcdx ctl put lost 1`);
   loseDisk(book, 2);
+  book.add("for i in 1 2 3; do scp backup.db root@10.0.0.$i:/var/lib/etcdx/; done");
   book.add("SOURCE=/var/lib/etcdx/backup.db");
   book.follow("restore.md", "Members of etcdx");
   book.add(`etcdx ctl put b 1\n${expectKeys("https", "a b")}`);

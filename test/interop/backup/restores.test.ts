@@ -8,7 +8,7 @@ import { cpSync, existsSync, globSync, readdirSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { KVService, LeaseService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
-import { REVISIONS_AHEAD } from "../../../src/base/revision-key.ts";
+import { REVISIONS_AHEAD, revisionAfterRestore } from "../../../src/base/revision-key.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { readRecord } from "../../../src/recovery/files/index.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
@@ -105,9 +105,10 @@ test.each(RELEASES)("etcdutl of $name restores --output", LONG, async (command) 
   };
   const [directory, range] = [tempDir(), { key: bytes("a") }];
   const [bumped, plain] = [join(directory, "bumped.db"), join(directory, "plain.db")];
-  expect((await recorded.restore(revision, `--output=${bumped}`)).stdout).toContain(
-    "needs no bump",
-  );
+  const earliest = revisionAfterRestore(0, Date.now());
+  const { stdout } = await recorded.restore(revision, `--output=${bumped}`);
+  const bump = Number(/bumped by (\d+) .* needs no bump/.exec(stdout)?.[1]);
+  expect(revision + bump).toBeGreaterThanOrEqual(earliest);
   expect((await recorded.restore(revision, `--output=${bumped}`)).stderr).toContain(
     "already exists",
   );
@@ -117,10 +118,10 @@ test.each(RELEASES)("etcdutl of $name restores --output", LONG, async (command) 
   expect(readdirSync(directory).sort()).toEqual(["bumped.db", "plain.db"]);
   for (const restored of [
     await start(bumped),
-    await start(plain, `--bump-revision=${REVISIONS_AHEAD}`, "--mark-compacted"),
+    await start(plain, `--bump-revision=${bump}`, "--mark-compacted"),
   ]) {
     await restored.ask(0, async (client) => {
-      const header = { revision: revision + REVISIONS_AHEAD };
+      const header = { revision: revision + bump };
       expect(await client.unary(KVService.range, range)).toMatchObject({ kvs, header });
       await expect(client.unary(KVService.range, { ...range, revision })).rejects.toThrow(
         "compacted",
@@ -129,7 +130,7 @@ test.each(RELEASES)("etcdutl of $name restores --output", LONG, async (command) 
     });
   }
   const twice = await start(bumped, "--bump-revision=5", "--mark-compacted");
-  expect((await twice.status(0)).header?.revision).toBe(revision + REVISIONS_AHEAD + 5);
+  expect((await twice.status(0)).header?.revision).toBe(revision + bump + 5);
   const [backup = ""] = globSync(join(recorded.backups, "*.db"));
   const fromBackup = await start(backup);
   await fromBackup.ask(0, (client) => client.unary(KVService.put, range));

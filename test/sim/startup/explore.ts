@@ -20,7 +20,7 @@ import {
 /** Without faults, each round takes every member one step further. */
 const ROUNDS_MAX = 40;
 
-function subsetsOf(items: readonly number[]): number[][] {
+export function subsetsOf(items: readonly number[]): number[][] {
   return Array.from({ length: 2 ** items.length }, (_, mask) =>
     items.filter((_, at) => mask & (1 << at)),
   );
