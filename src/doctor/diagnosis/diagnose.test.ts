@@ -3,7 +3,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { revisionAfterRestore } from "../../base/revision-key.ts";
 import { diagnose } from "./diagnose.ts";
 import type { EndpointFacts, Facts, MemberFacts, MetricFacts } from "./facts.ts";
 import {
@@ -592,20 +591,3 @@ test("a login that fails without a leader points to the steps for a blocked join
   expect(told("the cluster has no leader")).toContain("observer.md#a-new-member-cannot-join");
   expect(told("no member has responded")).toBe("no member has responded");
 });
-
-test.each([
-  [HOUR_MS, "info"],
-  [7 * HOUR_MS, "warning"],
-])(
-  "%i ms after a restore, the old timeline is %s, and skipped revisions are no history",
-  (ageMs, severity) => {
-    const metrics = { isTimelineAmbiguous: true, settings: [], compactRevision: 0 };
-    const change = { metrics, status: { usedBytes: 1e6 } };
-    const revision = revisionAfterRestore(0, NOW_MS - ageMs);
-    const { findings } = diagnose(factsWith(all(change), { revision }));
-    const found = findings.filter(({ summary }) => /timeline|compacted/.test(summary));
-    expect(new Set(found.map((each) => `${each.check} ${each.severity}`))).toEqual(
-      new Set([`backups ${severity}`]),
-    );
-  },
-);

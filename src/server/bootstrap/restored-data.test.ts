@@ -21,7 +21,11 @@ async function restored(keepsHistory = true) {
   const paths = dataPaths(tempDir(), undefined);
   const members = ["a", "b", "c"].map((name) => ({ name, peerUrls: [`http://${name}:1`] }));
   const job = {
-    ...{ snapshot, isStore: false, storageVersion: "3.7", paths, format: "etcdx" },
+    snapshot,
+    isStore: false,
+    storageVersion: "3.7",
+    paths,
+    format: "etcdx",
     ...{ members, name: "a", token: "t", skipsHashCheck: true, bumpRevision: 1000, keepsHistory },
     history: { kind: "new", seenRevision: 0 },
   } as const;

@@ -108,6 +108,31 @@ async function restoredByChart(...words: readonly string[]) {
 }
 
 describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () => {
+  test("etcdx restore reads it with the service's variables, and notices what it lacks", async () => {
+    const { uploaded } = await bucket();
+    const [key, parent] = [await generateX25519Identity(), tempDir()];
+    const recipients = `--backup-recipients=${await identityToRecipient(key)}`;
+    const { etcd, dataDir, directory, archiving, stop } = await archivedMember(TO_BUCKET, recipients);
+    await uploaded(await etcd.put("k", "uploaded"));
+    await stop();
+    const offline = await connected(`--data-dir=${dataDir}`, ...archiving, recipients);
+    await offline.etcd.put("k", "local");
+    await offline.stop();
+    const config = { "data-dir": dataDir, "backup-dir": directory, "backup-to": URL };
+    const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}\n`);
+    writeFileSync(join(parent, "etcdx.yml"), JSON.stringify(config));
+    writeFileSync(join(parent, "variables"), variables.join(""));
+    const words = [
+      ...["restore", `--config-file=${parent}/etcdx.yml`, `--environment-file=${parent}/variables`],
+      ...["--identity=-", "--yes"],
+    ];
+    const refused = await runOther(ETCDX, words, { stdin: key });
+    expect(refused.stderr).toContain("reaches revision 3, but the bucket only 2");
+    const { code, stderr } = await runOther(ETCDX, [...words, `--from=${URL}`], { stdin: key });
+    expect(code, stderr).toBe(0);
+    expect(await (await connected(`--data-dir=${dataDir}`)).values("k")).toBe("k=uploaded");
+  });
+
   test("--backup-to: encrypted files are uploaded up to the stop, and restore, list and undo read them", {
     tags: ["thorough"],
   }, async () => {
