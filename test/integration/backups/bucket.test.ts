@@ -112,7 +112,10 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
     const { uploaded } = await bucket();
     const [key, parent] = [await generateX25519Identity(), tempDir()];
     const recipients = `--backup-recipients=${await identityToRecipient(key)}`;
-    const { etcd, dataDir, directory, archiving, stop } = await archivedMember(TO_BUCKET, recipients);
+    const { etcd, dataDir, directory, archiving, stop } = await archivedMember(
+      TO_BUCKET,
+      recipients,
+    );
     await uploaded(await etcd.put("k", "uploaded"));
     await stop();
     const offline = await connected(`--data-dir=${dataDir}`, ...archiving, recipients);

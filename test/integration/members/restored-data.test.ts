@@ -3,18 +3,18 @@
 
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { mainOf } from "../../base/revision-key.ts";
-import { openLmdbBackend } from "../../core/backend/index.ts";
-import { lastValidSnapshot, readLog } from "../../core/wal/index.ts";
-import { dataPaths, decodeMetadata, writeFingerprintFile } from "../../member/index.ts";
-import { buildRestored } from "../../offline/build/restore-build.ts";
-import { checkDirectory } from "../../offline/check/check-directory.ts";
-import { NodeDisk } from "../../platform/node-disk.ts";
-import { unstartedMember, writeHistory } from "./restored-data.ts";
+import { mainOf } from "../../../src/base/revision-key.ts";
+import { openLmdbBackend } from "../../../src/core/backend/index.ts";
+import { lastValidSnapshot, readLog } from "../../../src/core/wal/index.ts";
+import { dataPaths, decodeMetadata, writeFingerprintFile } from "../../../src/member/index.ts";
+import { buildRestored } from "../../../src/offline/build/restore-build.ts";
+import { checkDirectory } from "../../../src/offline/check/check-directory.ts";
+import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { unstartedMember, writeHistory } from "../../../src/server/bootstrap/restored-data.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
 
 /** At revision 35. */
-const snapshot = join(import.meta.dirname, "../../../test/support/fixtures/etcd-3.7.1/snapshot.db");
+const snapshot = join(import.meta.dirname, "../../support/fixtures/etcd-3.7.1/snapshot.db");
 const disk = new NodeDisk();
 
 async function restored(keepsHistory = true) {
