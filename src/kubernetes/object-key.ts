@@ -82,6 +82,9 @@ export function isAutomatic(key: string): boolean {
   );
 }
 
+/** The name of a release's record, with the release and its revision. */
+export const HELM_RELEASE = /^sh\.helm\.release\.v1\.(.*)\.v(\d+)$/;
+
 /** The keys that no person edits. */
 export const ROUTINE_KEYS =
   /^(compact_rev_key$|\/[^/]+\/(events|leases|masterleases|peerserverleases|ranges|ipaddresses)\/)/;

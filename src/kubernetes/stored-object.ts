@@ -191,9 +191,3 @@ export function isOpaqueObject(name: string, value: Uint8Array): boolean {
   const decoded = decodeKubernetes(value);
   return hasIdentity(decoded) && !isWellFormed(decoded);
 }
-
-/** The object of a value as `now`, and whether it has one that cannot be decoded. */
-export function presentObject(name: string, value: Uint8Array | undefined) {
-  const now = StoredObject.of(name, value);
-  return { now, isOpaque: now === undefined && value !== undefined && isOpaqueObject(name, value) };
-}

@@ -2,12 +2,11 @@
 
 import { shellWord } from "../../base/shell-word.ts";
 import { KeyPattern } from "../../recovery/undo/key-pattern.ts";
-import { Selection } from "../../recovery/undo/selection.ts";
+import { PATTERN_RULE, Selection } from "../../recovery/undo/selection.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import type { FlagValues } from "./flag.ts";
 
 const NAMESPACE = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
-const PATTERN_RULE = "a pattern must match the whole key, and * is any text";
 
 /** The keys under a prefix that `--match`, `--exclude` and `--namespace` select. */
 export function selectionOf(values: FlagValues, prefix: string): Selection {
@@ -25,10 +24,4 @@ export function selectionOf(values: FlagValues, prefix: string): Selection {
       `--namespace ${shellWord(wrong)} is not the name of a Kubernetes namespace; --match takes patterns`,
     );
   return new Selection({ match: patterns("match"), exclude: patterns("exclude"), namespace });
-}
-
-/** Says that a value of a selection may be mistyped. */
-export function unusedText(flag: string, text: string, kind: string): string {
-  const rule = flag === "namespace" ? "" : `; ${PATTERN_RULE}`;
-  return `--${flag} ${shellWord(text)} applies to no ${kind}${rule}`;
 }

@@ -10,6 +10,6 @@ import { withWrites } from "./open-writes.ts";
 
 /** For a shell's completion. An archive would take too long. */
 export async function changeCandidates(call: Call): Promise<Candidate[]> {
-  const changes = await withWrites(call, await openSession(call), latestChanges, false);
+  const changes = await withWrites(call, await openSession(call), latestChanges, "unused");
   return changes.map((change) => ({ text: change.id, description: printable(whatOf(change)) }));
 }

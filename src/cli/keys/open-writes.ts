@@ -4,8 +4,9 @@ import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { type KeyRange, prefixRange } from "../../base/key-range.ts";
 import { isRpcError } from "../../client/index.ts";
-import type { LiveCluster, WriteSources } from "../../recovery/changes/read-writes.ts";
+import type { WriteSources } from "../../recovery/changes/read-writes.ts";
 import { listArchive, sourceOf } from "../../recovery/history/archive-choice.ts";
+import type { HistorySources } from "../../recovery/history/joined-history.ts";
 import { RevisionTimes } from "../../recovery/history/revision-times.ts";
 import { callOptions } from "../../recovery/undo/undo-request.ts";
 import type { Call } from "../command.ts";
@@ -15,20 +16,25 @@ import { savedArchiveOf } from "../flags/recovery-flags.ts";
 import { archiveReader } from "./open-archive.ts";
 import { historyOf } from "./open-history.ts";
 
-/** Runs work with the cluster's history and with its archive, if the flags or the context name one. */
+type ArchiveUse = "required" | "optional" | "unused";
+
+/**
+ * Runs work with the cluster's history and with its archive, if the flags or the context name one.
+ * @param archive `optional` accepts a location that has no backup yet
+ */
 export async function withWrites<T>(
   call: Call,
   session: Session,
-  work: (sources: WriteSources & { readonly cluster: LiveCluster }) => Promise<T>,
-  readsArchive = true,
+  work: (sources: HistorySources) => Promise<T>,
+  archive: ArchiveUse = "required",
 ): Promise<T> {
-  const archive = await archiveSources(call, readsArchive);
+  const archived = await archiveSources(call, archive);
   const options = { ...session.options, waitsForRateLimits: true };
   return withClient(options, (client) =>
     RevisionTimes.with(options, (times) => {
       const patienceMs = durationMs(call.values, "command-timeout");
       return work({
-        ...archive,
+        ...archived,
         cluster: { client, patienceMs, times, history: historyOf(call, session, client) },
       });
     }),
@@ -37,20 +43,18 @@ export async function withWrites<T>(
 
 /** The archive alone. */
 export async function archivedWrites(call: Call): Promise<WriteSources> {
-  const sources = await archiveSources(call, true);
+  const sources = await archiveSources(call, "required");
   if (sources.listed === undefined)
     throw badArguments("--archive-only needs --from, or a context with backups");
   return { ...sources, cluster: undefined };
 }
 
-async function archiveSources(
-  call: Call,
-  isWanted: boolean,
-): Promise<Omit<WriteSources, "cluster">> {
-  const location = isWanted ? savedArchiveOf(call.values) : undefined;
+async function archiveSources(call: Call, use: ArchiveUse): Promise<Omit<WriteSources, "cluster">> {
+  const location = use === "unused" ? undefined : savedArchiveOf(call.values);
   const listed = location && (await listArchive(location));
   // This names the cause if there are no backups.
-  if (listed?.all.backups.length === 0) sourceOf(listed, { kind: "latest" }, "--from");
+  if (use === "required" && listed?.all.backups.length === 0)
+    sourceOf(listed, { kind: "latest" }, "--from");
   return { listed, withArchive: archiveReader(call), reporter: call.reporter };
 }
 

@@ -5,7 +5,7 @@ import { variableOf } from "../../base/flag-input.ts";
 import { prefixRange } from "../../base/key-range.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import { patternOf } from "../../recovery/undo/key-pattern.ts";
-import type { UndoRequest } from "../../recovery/undo/undo-request.ts";
+import type { LeaseRules, PeriodUndo } from "../../recovery/undo/undo-request.ts";
 import type { Call } from "../command.ts";
 import type { Session } from "../connect.ts";
 import { badArguments } from "../failures/exit-code.ts";
@@ -19,17 +19,14 @@ const ARCHIVE_FLAGS = ["from", "timeline", "identity"];
 const CLUSTER_FLAGS = ["cacert", "cert", "key", "discovery-srv", "discovery-srv-name"];
 const SECURITY_FLAGS = ["insecure-transport", "insecure-discovery", "insecure-skip-tls-verify"];
 
-/** The command line of `undo --prefix`. */
-export interface WantedUndo extends UndoRequest {
-  readonly prefix: string;
-}
-
-export interface UndoQuery extends WantedUndo {
+interface Caller {
   readonly call: Call;
   readonly session: Session;
 }
 
-export function wantedUndo({ values }: Call, prefix: string): WantedUndo {
+/** The command line of `undo --prefix`. */
+export function wantedUndo(call: Call, prefix: string): Omit<PeriodUndo, "commands"> {
+  const { values } = call;
   const [to, isDeletedOnly] = [values.text("to"), values.bool("deleted")];
   if ((to !== "") === values.changed("rev"))
     throw badArguments("undo --prefix needs one point to return to: --to REVISION or --to TIME");
@@ -37,29 +34,41 @@ export function wantedUndo({ values }: Call, prefix: string): WantedUndo {
   if (target.kind === "latest") throw badArguments("--to must be a revision or a time");
   const until = periodEnd(values.text("until") || (isDeletedOnly ? "latest" : ""), target, "to");
   return {
-    prefix,
     range: prefixRange(prefix),
     target,
     until,
     isDeletedOnly,
     selection: selectionOf(values, prefix),
+    ...leaseRules(call),
+  };
+}
+
+export function leaseRules({ values }: Call): LeaseRules {
+  return {
     dropsExpiredLeases: values.bool("drop-expired-leases"),
     includesLocks: values.bool("include-locks"),
   };
 }
 
-/**
- * Another undo with the cluster, the archive and the selection of this one, ready to run.
- * @param words what it does, ready for a shell
- */
-export function undoCommand(query: UndoQuery, words: string): string {
-  const flags = [...query.selection.flags, ...leaseSwitches(query.call)];
-  return relatedCommand(query, `undo ${words}`, flags);
+/** Other commands with the cluster, the archive and the prefix of an undo, ready to run. */
+export function periodCommands(
+  query: Caller & { readonly prefix: string },
+  { flags }: PeriodUndo["selection"],
+): PeriodUndo["commands"] {
+  const command = (words: string, more: readonly string[]): string =>
+    commandFor(query, `ctl ${words}`, more, query.prefix);
+  return {
+    undoDeleted: (revision) =>
+      command(`undo --deleted --prefix --to ${revision}`, [...flags, ...leaseSwitches(query.call)]),
+    diffFrom: (revision) => command(`diff --from-rev ${revision}`, []),
+    historySince: (revision) => command(`history --prefix --since ${revision}`, flags),
+    revertKey: (name, after, until) => revertKeyCommand(query, name, after, until),
+  };
 }
 
 /** The undo of all writes of one key in a period. The key is a binary string. */
 export function revertKeyCommand(
-  query: Pick<UndoQuery, "call" | "session" | "prefix">,
+  query: Caller & { readonly prefix: string },
   name: string,
   after: number,
   until: number | "latest",
@@ -76,14 +85,9 @@ export function leaseSwitches({ values }: Call): string[] {
   );
 }
 
-/** A command of `etcdx ctl` with the cluster, the archive and the prefix of this undo. `words` is ready for a shell. */
-export function relatedCommand(query: UndoQuery, words: string, more: readonly string[]): string {
-  return commandFor(query, `ctl ${words}`, more, query.prefix);
-}
-
 /** A command of `etcdx` with the cluster and the archive of this one. */
 export function commandFor(
-  query: Pick<UndoQuery, "call" | "session">,
+  query: Caller,
   words: string,
   more: readonly string[],
   prefix?: string,

@@ -6,7 +6,7 @@ import { encodeText } from "../../base/byte-text.ts";
 import { leaseHex } from "../../base/lease-hex.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { commandDeadline, durationMs, openSession, withClient } from "../../cli/connect.ts";
+import { durationMs, openSession, withClient } from "../../cli/connect.ts";
 import { forceFlag } from "../../cli/failures/command-reporter.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, listFlag, textFlag } from "../../cli/flags/flag.ts";
@@ -16,15 +16,11 @@ import { viewFlags } from "../../cli/flags/view-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { historyOf } from "../../cli/keys/open-history.ts";
 import { Records } from "../../cli/keys/records.ts";
+import { leaseRules } from "../../cli/keys/undo-query.ts";
 import { differenceText, showsDifferences } from "../../cli/values/difference-text.ts";
-import { type Client, isRpcError } from "../../client/index.ts";
-import {
-  hasExpired,
-  isLockKey,
-  lastVersionBefore,
-  NotInHistory,
-  restoreKey,
-} from "../../recovery/undo/restore-key.ts";
+import { isRpcError } from "../../client/index.ts";
+import { lastVersionBefore, NotInHistory } from "../../recovery/undo/restore-key.ts";
+import { LEASE_EXPIRED, LOCK } from "../../recovery/undo/step.ts";
 import type { WantedVersion } from "./undo/archived-version.ts";
 
 /** The flags that only some forms take. */
@@ -133,7 +129,6 @@ async function undoKey(call: Call, word: string): Promise<number> {
   const session = await openSession(call);
   const archive = savedArchiveOf(values);
   const records = await Records.open(call, session.format);
-  const options = () => ({ deadlineMs: commandDeadline(values) });
   const restored = await withClient(session.options, async (client) => {
     const history = historyOf(call, session, client);
     const now = await history.read(key);
@@ -146,14 +141,19 @@ async function undoKey(call: Call, word: string): Promise<number> {
           "`del` deletes it",
       );
     }
-    const before = found && (await withUsableLease(call, client, found, now.kv));
-    await refuseDestruction(call, client, now.kv, before);
+    const { prepareKeyUndo } = await import("../../recovery/revert/index.ts");
+    const plan = await prepareKeyUndo(
+      { client, patienceMs: durationMs(values, "command-timeout") },
+      { ...leaseRules(call), key, now: now.kv, earlier: found },
+    );
+    if (plan.refusal !== undefined) throw refusalOf(plan.refusal, found);
+    call.reporter.refuseUnlessForced(...plan.doubts);
     if (isDryRun && showsDifferences(call))
-      records.tell([differenceText(call, { key, before: now.kv?.value, after: before?.value })]);
-    const outcome = isDryRun ? "done" : await restoreKey(client, key, now.kv, before, options());
-    if (outcome === "done") return before;
-    throw before !== undefined && outcome === "leaseExpired"
-      ? leaseExpired(before)
+      records.tell([differenceText(call, { key, before: now.kv?.value, after: found?.value })]);
+    const failure = isDryRun ? undefined : await plan.write();
+    if (failure === undefined) return found && { ...found, lease: plan.lease };
+    throw failure === LEASE_EXPIRED
+      ? refusalOf(failure, found)
       : notChanged("another client changed the key");
   });
   records.write(
@@ -178,39 +178,6 @@ async function fromArchive(error: unknown, wanted: WantedVersion, hasArchive: bo
   return (await import("./undo/archived-version.ts")).archivedVersion(wanted);
 }
 
-/** @throws {CommandFailure} for the key of a lock, or an expired lease, unless a flag allows that */
-async function withUsableLease(
-  { values }: Call,
-  client: Client,
-  earlier: KeyValue,
-  now: KeyValue | undefined,
-): Promise<KeyValue> {
-  if (now === undefined && isLockKey(earlier.key, earlier.lease) && !values.bool("include-locks")) {
-    throw notChanged(
-      "the key ends in its lease's ID, so it is of a lock or an election, which it would block; " +
-        "--include-locks restores it anyway",
-    );
-  }
-  const options = { deadlineMs: commandDeadline(values) };
-  if (!(await hasExpired(client, earlier.lease, options))) return earlier;
-  if (!values.bool("drop-expired-leases")) throw leaseExpired(earlier);
-  return { ...earlier, lease: 0n };
-}
-
-async function refuseDestruction(
-  { values, reporter }: Call,
-  client: Client,
-  now: KeyValue | undefined,
-  earlier: KeyValue | undefined,
-): Promise<void> {
-  if (now === undefined) return;
-  const { checkKeyUndo } = await import("../../recovery/revert/index.ts");
-  const patienceMs = durationMs(values, "command-timeout");
-  const { conflict, doubts } = await checkKeyUndo({ client, patienceMs }, now, earlier);
-  if (conflict !== undefined) throw notChanged(conflict);
-  reporter.refuseUnlessForced(...doubts);
-}
-
 function sentence(key: string, restored: KeyValue | undefined, isDryRun: boolean): string {
   const name = escapeForTerminal(key);
   if (restored === undefined)
@@ -222,9 +189,18 @@ function notChanged(reason: string): CommandFailure {
   return new CommandFailure(ExitCode.error, `not changed: ${reason}`);
 }
 
-function leaseExpired({ lease }: KeyValue): CommandFailure {
+/** Adds the flag that allows the write, if there is one. */
+function refusalOf(reason: string, earlier: KeyValue | undefined): CommandFailure {
+  if (reason === LOCK)
+    return notChanged(
+      "the key ends in its lease's ID, so it is of a lock or an election, which it would " +
+        (earlier
+          ? "block; --include-locks restores it anyway"
+          : "give a second holder; --include-locks deletes it anyway"),
+    );
+  if (reason !== LEASE_EXPIRED) return notChanged(reason);
   return notChanged(
-    `the key had lease ${leaseHex(lease)}, which has expired; --drop-expired-leases restores it ` +
+    `the key had lease ${leaseHex(earlier?.lease ?? 0n)}, which has expired; --drop-expired-leases restores it ` +
       "as a permanent key, which would block a lock or an election",
   );
 }

@@ -2,8 +2,9 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { isGitOps } from "../../kubernetes/gitops.ts";
+import { HELM_RELEASE } from "../../kubernetes/object-key.ts";
+import type { KeyEffect } from "../undo/step.ts";
 import type { Moment } from "./clock.ts";
-import { HELM_RELEASE } from "./object-write.ts";
 
 /** The authors that are tools which people run, or are unknown. They may edit an object that a controller owns. */
 export const TOOLS = /^(kubectl|helm$|oc$|k9s|terraform|Mozilla|\()/i;
@@ -14,17 +15,14 @@ export function isOfPerson(author: string): boolean {
 }
 
 /** The net effect of a change on one key. A terminating object does not exist. */
-export interface KeyEffect {
+export interface ChangeEffect extends KeyEffect {
   /** Of an object, such as `Deployment`; empty for another key. */
   readonly kind: string;
   readonly label: string;
-  /** Whether a controller has deleted or orphaned it, because the change has deleted what it belongs to. */
   readonly isCascade: boolean;
   /** The key whose delete has begun the cascade, or else its own. */
   readonly cause: string;
-  /** The revisions of its writes, oldest first. */
   readonly revisions: number[];
-  /** The first field manager that one of its writes has recorded. */
   manager: string | undefined;
   /** The Helm release of a record or of a marked object, as NAMESPACE/NAME. */
   readonly release: string | undefined;
@@ -32,18 +30,13 @@ export interface KeyEffect {
   readonly isEncrypted: boolean;
   readonly existed: boolean;
   exists: boolean;
-  /** Whether it was deleted, and then created anew. */
   isReplaced: boolean;
   fields: readonly string[];
   /** Only if the change keeps its values. */
   readonly before: KeyValue | undefined;
   after: KeyValue | undefined;
-  /** The revision at which a later change has written it; 0 if none has. */
   editedAt: number;
-  /** Whether that was between two writes of this change, so that its net effect includes that edit. */
   isInterleaved: boolean;
-  /** Whether `before` is encrypted, and may be the version with which a deletion has begun. */
-  readonly mayBeTerminating: boolean;
 }
 
 /** One action of one author, with what controllers did as its consequence. */
@@ -69,7 +62,7 @@ export class Change {
   /** The namespaces of its objects, where an empty one is the cluster; or the prefixes of its keys. */
   readonly places = new Set<string>();
   /** By the key, as a binary string. */
-  readonly effects = new Map<string, KeyEffect>();
+  readonly effects = new Map<string, ChangeEffect>();
   writes = 0;
 
   constructor(
@@ -94,7 +87,7 @@ export class Change {
 }
 
 /** The records of Helm that a change has written itself. */
-export function recordsOf({ effects }: Pick<Change, "effects">): KeyEffect[] {
+export function recordsOf({ effects }: Pick<Change, "effects">): ChangeEffect[] {
   return [
     ...effects.values().filter(({ label, isCascade }) => !isCascade && HELM_RELEASE.test(label)),
   ];
@@ -103,7 +96,7 @@ export function recordsOf({ effects }: Pick<Change, "effects">): KeyEffect[] {
 export type Verb = "created" | "changed" | "replaced" | "deleted";
 
 /** Undefined for a key that the change has created, and deleted again. */
-export function verbOf({ existed, exists, isReplaced }: KeyEffect): Verb | undefined {
+export function verbOf({ existed, exists, isReplaced }: ChangeEffect): Verb | undefined {
   if (existed) return !exists ? "deleted" : isReplaced ? "replaced" : "changed";
   return exists ? "created" : undefined;
 }

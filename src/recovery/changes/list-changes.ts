@@ -2,19 +2,13 @@
 
 import { prefixRange } from "../../base/key-range.ts";
 import type { Break } from "../history/ancestry.ts";
+import type { HistorySources } from "../history/joined-history.ts";
 import { watchLimitOf } from "../history/watch-limit.ts";
 import type { Target } from "../read/target.ts";
 import { type Change, isOfPerson, verbOf } from "./change.ts";
 import { Grouper } from "./grouper.ts";
 import { UNKNOWN } from "./object-write.ts";
-import {
-  type LiveCluster,
-  MARGIN,
-  type Start,
-  type WriteSources,
-  type WriteStream,
-  writesIn,
-} from "./read-writes.ts";
+import { MARGIN, type Start, type WriteStream, writesIn } from "./read-writes.ts";
 
 /** An author other than a person's tool is a program once it has changed the same keys more often than this. */
 const PROGRAM_CHANGES = 15;
@@ -124,7 +118,7 @@ export function programsAmong(changes: readonly Change[]): Change[][] {
 }
 
 /** The newest changes of the cluster, within one short watch; none if that would read too much. */
-export async function latestChanges(sources: WriteSources & { readonly cluster: LiveCluster }) {
+export async function latestChanges(sources: HistorySources) {
   const range = prefixRange("");
   const { client, patienceMs, history } = sources.cluster;
   const { current } = await history.read(range.key);

@@ -9,7 +9,7 @@
 //   10:00:07  (delete)       deleted ConfigMap flags    a neighbour: an apply can prune
 //   10:00:09  kubectl        changed Deployment web     none: one command writes an object once
 
-import { type Change, type KeyEffect, recordsOf, sharedFolder, verbOf } from "./change.ts";
+import { type Change, type ChangeEffect, recordsOf, sharedFolder, verbOf } from "./change.ts";
 import { mayDelete, REPLACES } from "./continues.ts";
 import { DELETE, DIRECT, HELM, UNKNOWN } from "./object-write.ts";
 
@@ -107,9 +107,9 @@ function mayBeOneRun(earlier: Change, later: Change): boolean {
   return first[0]?.release === second[0]?.release && !isUninstallAfterRun;
 }
 
-const isCreated = ({ existed }: KeyEffect): boolean => !existed;
+const isCreated = ({ existed }: ChangeEffect): boolean => !existed;
 
-function mayBeOfRelease(effect: KeyEffect, release: string | undefined): boolean {
+function mayBeOfRelease(effect: ChangeEffect, release: string | undefined): boolean {
   if (effect.isCascade) return false;
   if (effect.release === undefined) return effect.isEncrypted || effect.isHook;
   return effect.release === (release ?? effect.release);

@@ -4,7 +4,7 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { exactJson } from "../../base/exact-json.ts";
-import { locate, type ObjectPlace } from "../../kubernetes/object-key.ts";
+import { HELM_RELEASE, locate, type ObjectPlace } from "../../kubernetes/object-key.ts";
 import { differingFields } from "../../kubernetes/revert-fields.ts";
 import { isOpaqueObject, type Manager, StoredObject } from "../../kubernetes/stored-object.ts";
 
@@ -27,8 +27,6 @@ export const UNKNOWN = "(unknown)";
 export const DIRECT = "(direct)";
 export const HELM = "helm";
 
-/** The name of a release's record, with the release and its revision. */
-export const HELM_RELEASE = /^sh\.helm\.release\.v1\.(.*)\.v(\d+)$/;
 /** An object that appears this long after its creation time has been written directly. */
 const CREATION_MS_MAX = 60_000;
 

@@ -3,7 +3,7 @@
 // The pieces of a change that one command is known to have made: an object with its cascade, a transaction,
 // or a Helm release. Only time and authors have joined the parts into a change, so the user decides on them.
 
-import { type Change, type KeyEffect, recordsOf, verbOf } from "./change.ts";
+import { type Change, type ChangeEffect, recordsOf, verbOf } from "./change.ts";
 import { neighboursOf } from "./neighbours.ts";
 import { HELM } from "./object-write.ts";
 
@@ -15,7 +15,7 @@ export interface Part {
   /** Whether it is of a change that the user has named, and not of a neighbour. */
   readonly isNamed: boolean;
   /** By the key, as a binary string. */
-  readonly effects: ReadonlyMap<string, KeyEffect>;
+  readonly effects: ReadonlyMap<string, ChangeEffect>;
 }
 
 /**
@@ -64,7 +64,7 @@ function partsOf(change: Change, isNamed: boolean, isSelected: (name: string) =>
 }
 
 /** Helm marks its objects and its hooks, and writes its record last. Encryption hides the mark. */
-function releaseTest(change: Change): (effect: KeyEffect) => boolean {
+function releaseTest(change: Change): (effect: ChangeEffect) => boolean {
   const records = change.author === HELM ? recordsOf(change) : [];
   const end = Math.max(0, ...records.flatMap(({ revisions }) => revisions));
   return ({ release, isHook, revisions }) =>

@@ -1,44 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The writes of a period, oldest first: from each timeline that the running cluster descends from, and then
-// from the cluster's own history. The cluster also supplies what it still has from before the archive began.
+// Reads writes for the grouping, with their times and both values: from each timeline that the running cluster
+// descends from, and then from the cluster. It goes on after a gap. The cluster also supplies what it still has
+// from before the archive began.
 //
 //   cluster   2 ... 40                        91 ... 95
 //   archive            41 ... 90
 
 import { binaryString } from "../../base/binary-string.ts";
-import type { Reporter } from "../../base/contracts/reporter.ts";
 import type { KeyRange } from "../../base/key-range.ts";
 import { OperatingError } from "../../base/operating-error.ts";
-import type { Client } from "../../client/index.ts";
 import { ROUTINE_KEYS } from "../../kubernetes/object-key.ts";
 import { ancestryOf, type Break } from "../history/ancestry.ts";
-import type { ArchiveReader, WithArchive } from "../history/archive.ts";
+import type { ArchiveReader } from "../history/archive.ts";
 import { isAfter, type ListedArchive } from "../history/archive-choice.ts";
 import { ArchivedVersions } from "../history/archived-versions.ts";
-import type { ClusterHistory } from "../history/cluster-history.ts";
-import { awaitSegment, endsBeforeHistory } from "../history/next-segment.ts";
+import {
+  catalogOf,
+  type Extent,
+  type HistorySources,
+  type LiveCluster,
+  readHistory,
+} from "../history/joined-history.ts";
 import { compactedMeanwhile } from "../history/past.ts";
-import type { RevisionTimes } from "../history/revision-times.ts";
-import { isOfCluster, timelineOfCluster } from "../read/choose-timeline.ts";
+import { isOfCluster } from "../read/choose-timeline.ts";
 import type { KeyEvent } from "../read/key-event.ts";
 import type { Target } from "../read/target.ts";
-import { relationOf } from "../undo/same-history.ts";
 import type { Write } from "./object-write.ts";
 
-export interface LiveCluster {
-  readonly client: Client;
-  readonly patienceMs: number;
-  readonly history: ClusterHistory;
-  readonly times: RevisionTimes;
-}
-
-export interface WriteSources {
+export interface WriteSources extends Omit<HistorySources, "cluster"> {
   /** Undefined to read only the archive. */
   readonly cluster: LiveCluster | undefined;
-  readonly listed: ListedArchive | undefined;
-  readonly withArchive: WithArchive;
-  readonly reporter: Reporter;
   /** Receives each gap, and the last revision before it, instead of the reporter. */
   readonly onGap?: (text: string, revision: number) => void;
 }
@@ -72,8 +64,9 @@ export function writesIn(sources: WriteSources, range: KeyRange): WriteStream {
     const { cluster, listed } = sources;
     const reading = { ...sources, range, point, since, sink };
     if (cluster !== undefined) return fromBoth({ ...reading, cluster });
-    const archived = listed && (await fromArchive(reading, listed, undefined));
-    return { firstRevision: archived?.first ?? 0, hasPoint: hasBackupBefore(listed, point) };
+    const replay = listed && replayOf(reading, listed, undefined);
+    const firstRevision = replay ? await sources.withArchive(replay) : 0;
+    return { firstRevision, hasPoint: hasBackupBefore(listed, point) };
   };
 }
 
@@ -86,89 +79,84 @@ interface Reading extends WriteSources {
 }
 
 type LiveReading = Reading & { readonly cluster: LiveCluster };
-type LiveFacts = Awaited<ReturnType<typeof liveFacts>>;
 
 async function fromBoth(reading: LiveReading) {
-  const { cluster, range, point, since } = reading;
-  const live = await liveFacts(cluster, range);
-  const listed = await listedWithNextSegment(reading, live);
-  const early = listed && (await beforeArchive(reading, listed, live));
-  const archived = listed && (await fromArchive(reading, listed, live.clusterId));
-  const start = archived?.isContinued
-    ? archived.last
-    : (early?.last ?? (await liveStart(cluster, since)));
-  const oldest = await cluster.history.oldest(range.key);
-  if (archived !== undefined) reportSeam(reading, archived, oldest);
-  const after = Math.max(start, oldest);
-  await fromCluster(reading, after, Infinity);
-  const firstRevision = early?.first ?? archived?.first ?? after;
-  const wanted = early || !archived ? await liveStart(cluster, point) : 0;
-  const hasPoint = hasBackupBefore(listed, point) || firstRevision <= Math.max(wanted, 1);
-  return { firstRevision, hasPoint };
+  const { cluster, range, point, since, sink } = reading;
+  let [firstRevision, isArchived, hasBackup] = [0, false, false];
+  let early: Awaited<ReturnType<typeof beforeArchive>>;
+  const ownStart = async (oldest: number) =>
+    Math.max(early?.last ?? (await liveStart(cluster, since)), oldest);
+  await readHistory(reading, {
+    range,
+    needsCompacted: (_, { oldest }) => point.kind === "time" || point.revision <= oldest,
+    begin: async (extent) => {
+      const { listed, clusterId, oldest } = extent;
+      hasBackup = hasBackupBefore(listed, point);
+      early = listed && (await beforeArchive(reading, listed, extent));
+      const replay = listed && replayOf(reading, listed, clusterId);
+      if (replay === undefined) {
+        firstRevision = await ownStart(oldest);
+        return firstRevision;
+      }
+      isArchived = early === undefined;
+      return async (archive) => {
+        const first = await replay(archive);
+        firstRevision = early?.first ?? first;
+        // A change can span all keys, and comparing those would read the whole store.
+        return { range: { key: range.key }, lastRevision: Infinity };
+      };
+    },
+    resume: async ({ revision }, gap) => {
+      if (gap === undefined) return revision;
+      const { kind, oldest } = gap;
+      const text =
+        kind === "compacted"
+          ? `${gap.text} are compacted, and not archived yet; try again after the next segment`
+          : "the cluster does not continue the archive: it was restored, or has lost its data";
+      if (kind !== "different") reportGap(reading, text, revision);
+      sink.interrupt({ text, unixMs: 0 });
+      return kind === "compacted" ? oldest : ownStart(oldest);
+    },
+    add: (events) => addLive(reading, events),
+  });
+  const wanted = isArchived ? 0 : await liveStart(cluster, point);
+  return { firstRevision, hasPoint: hasBackup || firstRevision <= Math.max(wanted, 1) };
 }
 
 function hasBackupBefore(listed: ListedArchive | undefined, point: Start): boolean {
   return listed?.all.bases.some((base) => !isAfter(base, point)) ?? false;
 }
 
-/** Waits for the next segment if only that can have changes which the reading needs. */
-async function listedWithNextSegment({ listed, point }: Reading, live: LiveFacts) {
-  const isLive = point.kind === "revision" && point.revision > live.oldest;
-  return listed && !isLive && endsBeforeHistory(listed, live)
-    ? awaitSegment(listed, live.clusterId, live.oldest)
-    : listed;
-}
-
 /** Reads the cluster's writes that precede its archive's first backup. Undefined if none is needed or at hand. */
-async function beforeArchive(reading: LiveReading, listed: ListedArchive, live: LiveFacts) {
-  const { cluster, since } = reading;
+async function beforeArchive(reading: LiveReading, listed: ListedArchive, live: Extent) {
+  const { cluster, range, since } = reading;
   const { all } = listed;
   const isOnlyLater = all.bases.length > 0 && all.bases.every((base) => isAfter(base, since));
   // With several timelines, the cluster's early revisions may be those of any of them.
   if (!isOnlyLater || all.timelines.length > 1) return undefined;
-  if (!isOfCluster(timelineOfCluster(all, live.clusterId, listed.timeline), live.clusterId))
-    return undefined;
+  if (!isOfCluster(catalogOf(listed, live), live.clusterId)) return undefined;
   const last = Math.min(...all.bases.map(({ revision }) => revision));
   const first = Math.max(await liveStart(cluster, since), live.oldest, 1);
   if (first >= last || last > live.current) return undefined;
   // The archive is there to spare the cluster a long watch.
   if (!(await cluster.history.mayWatch(first, live.current))) return undefined;
-  await fromCluster(reading, first, last);
+  for await (const events of cluster.history.changes(range, first, true)) {
+    const wanted = events.filter(({ kv }) => kv.modRevision <= last);
+    await addLive(reading, wanted);
+    if (wanted.length < events.length) break;
+  }
   return { first, last };
 }
 
-/** Reports why the cluster's history does not begin where the archive ends, if it does not. */
-function reportSeam(
-  reading: Reading,
-  { last, isContinued }: { readonly last: number; readonly isContinued: boolean },
-  oldest: number,
-): void {
-  if (isContinued && last >= oldest) return;
-  const text = isContinued
-    ? `the changes in revisions ${last + 1} to ${oldest} are compacted, and not archived yet; try again after the next segment`
-    : "the cluster does not continue the archive: it was restored, or has lost its data";
-  if (isContinued) reportGap(reading, text, last);
-  reading.sink.interrupt({ text, unixMs: 0 });
-}
-
-async function fromCluster({ cluster, range, sink }: LiveReading, after: number, last: number) {
-  for await (const events of cluster.history.changes(range, after, true)) {
-    const wanted = events.filter(({ kv }) => kv.modRevision <= last);
-    const revisions = [...Map.groupBy(wanted, ({ kv }) => kv.modRevision)];
-    const timesMs = await cluster.times.of(revisions.map(([revision]) => revision));
-    for (const [at, [, some]] of revisions.entries()) sink.add(writesOf(some, timesMs[at] ?? 0));
-    if (wanted.length < events.length) return;
-  }
+async function addLive({ cluster, sink }: LiveReading, events: readonly KeyEvent[]) {
+  const revisions = [...Map.groupBy(events, ({ kv }) => kv.modRevision)];
+  const timesMs = await cluster.times.of(revisions.map(([revision]) => revision));
+  for (const [at, [, some]] of revisions.entries()) sink.add(writesOf(some, timesMs[at] ?? 0));
 }
 
 function reportGap({ onGap, reporter }: WriteSources, text: string, revision: number): void {
   if (onGap === undefined) reporter.reportIncomplete(text);
   else onGap(text, revision);
-}
-
-async function liveFacts({ history }: LiveCluster, { key }: KeyRange) {
-  const { current, clusterId } = await history.read(key);
-  return { current, clusterId, oldest: await history.oldest(key) };
 }
 
 async function liveStart({ times }: LiveCluster, since: Start): Promise<number> {
@@ -182,11 +170,12 @@ async function liveStart({ times }: LiveCluster, since: Start): Promise<number> 
   }
 }
 
-function fromArchive(reading: Reading, listed: ListedArchive, clusterId: bigint | undefined) {
-  const { cluster, withArchive, reporter, range, since, sink } = reading;
+/** Undefined without a backup. The replay returns the revision after which it has begun. */
+function replayOf(reading: Reading, listed: ListedArchive, clusterId: bigint | undefined) {
+  const { reporter, range, since, sink } = reading;
   const periods = ancestryOf(listed, since, clusterId);
   if (periods.length === 0) return undefined;
-  return withArchive(async (archive: ArchiveReader) => {
+  return async (archive: ArchiveReader): Promise<number> => {
     let first = 0;
     for (const { listed: own, since: start, until, beginning } of periods) {
       if (beginning !== undefined) sink.interrupt(beginning);
@@ -202,18 +191,8 @@ function fromArchive(reading: Reading, listed: ListedArchive, clusterId: bigint 
       for await (const events of versions.events()) addArchived(sink, events);
       first ||= versions.firstRevision;
     }
-    const last = archive.revision;
-    if (cluster === undefined) return { first, last, isContinued: false };
-    // The last put and a few keys show whether the cluster has this history.
-    const { current, oldest } = await liveFacts(cluster, range);
-    const relation = await relationOf(
-      archive,
-      last,
-      { ...cluster, range: { key: range.key } },
-      { current, oldest },
-    );
-    return { first, last, isContinued: relation.kind !== "different" };
-  });
+    return first;
+  };
 }
 
 function addArchived(sink: WriteSink, events: readonly KeyEvent[]): void {

@@ -3,8 +3,8 @@
 import { bytesOf } from "../../base/binary-string.ts";
 import { decodeBytes } from "../../base/byte-text.ts";
 import { counted } from "../../base/counted.ts";
-import { type Change, type KeyEffect, sharedFolder, type Verb, verbOf } from "./change.ts";
-import { HELM_RELEASE } from "./object-write.ts";
+import { HELM_RELEASE } from "../../kubernetes/object-key.ts";
+import { type Change, type ChangeEffect, sharedFolder, type Verb, verbOf } from "./change.ts";
 
 const VERBS: readonly Verb[] = ["created", "changed", "replaced", "deleted"];
 /** More objects or fields than this are counted instead of named. */
@@ -25,7 +25,7 @@ export function whatOf({
   effects,
   isOfKubernetes,
 }: {
-  readonly effects: ReadonlyMap<string, KeyEffect>;
+  readonly effects: ReadonlyMap<string, ChangeEffect>;
   readonly isOfKubernetes: boolean;
 }): string {
   const all = [...effects.values()].filter((effect) => verbOf(effect) !== undefined);
@@ -49,21 +49,21 @@ export function whatOf({
 }
 
 /** @param created the record of a new revision */
-function releaseText(created: KeyEffect | undefined, records: readonly KeyEffect[]): string {
+function releaseText(created: ChangeEffect | undefined, records: readonly ChangeEffect[]): string {
   const record = created ?? records.find(({ isCascade }) => !isCascade);
   const [, release, version] = HELM_RELEASE.exec(record?.label ?? "") ?? [];
   if (release === undefined) return "";
   return `release ${text(release)}${created ? `, revision ${version}` : ""}: `;
 }
 
-function namesOf(effects: readonly KeyEffect[], noun: string): string {
+function namesOf(effects: readonly ChangeEffect[], noun: string): string {
   if (effects.length <= NAMED_MAX)
     return effects.map(({ kind, label }) => text(`${kind} ${label}`.trim())).join(" and ");
   const [kind, other] = new Set(effects.map((effect) => effect.kind));
   return counted(effects.length, kind && other === undefined && !kind.endsWith("s") ? kind : noun);
 }
 
-function fieldsOf(effects: readonly KeyEffect[]): string {
+function fieldsOf(effects: readonly ChangeEffect[]): string {
   const fields = [...new Set(effects.flatMap((effect) => effect.fields))].map(shortField);
   if (fields.length === 0) return "";
   return ` (${fields.length > NAMED_MAX ? counted(fields.length, "field") : fields.join(", ")})`;

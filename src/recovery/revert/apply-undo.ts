@@ -3,7 +3,7 @@
 import { allocate } from "../undo/allocate.ts";
 import { shown } from "../undo/conflict.ts";
 import { readBack } from "../undo/read-back.ts";
-import type { Step } from "../undo/undo-plan.ts";
+import type { Step } from "../undo/step.ts";
 import { type Cluster, callOptions } from "../undo/undo-request.ts";
 import { type Written, writePlan } from "../undo/write-plan.ts";
 import type { UndoPlan } from "./check-plan.ts";

@@ -5,17 +5,22 @@ import type { Change, Revisions } from "../changes/change.ts";
 import { spansOf } from "../changes/change.ts";
 import { changeOfRevisions, findChanges } from "../changes/find-change.ts";
 import { isCertain, type Part, partsAround, revisionsOf } from "../changes/parts.ts";
-import { type ChangeRules, planChange } from "../changes/plan-change.ts";
-import { type LiveCluster, type WriteSources, writesIn } from "../changes/read-writes.ts";
+import { writesIn } from "../changes/read-writes.ts";
+import type { HistorySources } from "../history/joined-history.ts";
 import { timelineOfCluster } from "../read/choose-timeline.ts";
-import { otherMeanings } from "../undo/prefix-history.ts";
+import { conflict } from "../undo/conflict.ts";
+import { expiredAmong } from "../undo/expired-leases.ts";
 import { readKeys } from "../undo/read-keys.ts";
-import { expiredAmong } from "../undo/read-undo.ts";
-import { isWrite } from "../undo/undo-plan.ts";
+import { otherMeanings } from "../undo/read-period.ts";
+import { isWrite } from "../undo/step.ts";
+import type { LeaseRules } from "../undo/undo-request.ts";
 import { checkPlan, type UndoPlan } from "./check-plan.ts";
+import { type PlanRules, planKeys, presentVersion } from "./plan-keys.ts";
 
-export interface ChangeUndo extends ChangeRules {
-  readonly sources: WriteSources & { readonly cluster: LiveCluster };
+export interface ChangeUndo extends LeaseRules {
+  readonly sources: HistorySources;
+  /** The command that reverts all writes of one key after a revision. */
+  readonly revertKeyCommand: (name: string, revision: number) => string;
   /** The keys whose history is read. */
   readonly range: KeyRange;
   /** Other keys, given as binary strings, are not written. */
@@ -64,6 +69,17 @@ function streamOf({ sources, range }: ChangeUndo, gaps: Gap[]) {
   return writesIn({ ...sources, onGap: (text, revision) => gaps.push({ text, revision }) }, range);
 }
 
+/** A later write to a key of a change is a conflict. */
+export function rulesOfChange(undo: LeaseRules & Pick<ChangeUndo, "revertKeyCommand">): PlanRules {
+  return {
+    ...undo,
+    laterWrite: (step, reason, { revisions: [first = 1] }) => {
+      const command = undo.revertKeyCommand(step.name, first - 1);
+      return conflict(step, reason, `to discard that write too, run: ${command}`);
+    },
+  };
+}
+
 async function planOf(
   undo: ChangeUndo,
   change: Change,
@@ -71,13 +87,14 @@ async function planOf(
 ): Promise<ChangeUndoPlan> {
   const { cluster } = undo.sources;
   const effects = new Map(change.effects.entries().filter(([name]) => undo.isSelected(name)));
-  const present = await readKeys(cluster, effects.keys());
-  const leases = new Set([...effects.values()].flatMap(({ before }) => before?.lease || []));
-  const expiredLeases = await expiredAmong(cluster, [...leases]);
+  const pairs = await readKeys(cluster, effects.keys());
+  const present = new Map(pairs.entries().map(([name, kv]) => [name, presentVersion(name, kv)]));
+  const leases = [...effects.values()].map(({ before }) => before?.lease ?? 0n);
+  const expiredLeases = await expiredAmong(cluster, leases);
   const last = revisionsOf([change]).reduce((a, b) => Math.max(a, b), 0);
   const plan = await checkPlan(
     cluster,
-    planChange(undo, { effects, present, expiredLeases }),
+    planKeys(rulesOfChange(undo), { effects, present, expiredLeases }),
     last,
   );
   // The plan compares values, but in a gap, an object that it deletes may have been edited.

@@ -9,7 +9,7 @@ import { locate } from "../../kubernetes/object-key.ts";
 import { isOpaqueObject, type Spec, StoredObject } from "../../kubernetes/stored-object.ts";
 import { list, readKeys, unlessDenied } from "./read-keys.ts";
 import { restoreKey } from "./restore-key.ts";
-import { isWrite, type Step } from "./undo-plan.ts";
+import { isWrite, type Step } from "./step.ts";
 import { type Cluster, callOptions } from "./undo-request.ts";
 
 /** The attempts to write a bitmap that the API server writes too. */

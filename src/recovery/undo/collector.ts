@@ -18,7 +18,7 @@ import { definitionKey, locate, rootsWith } from "../../kubernetes/object-key.ts
 import { StoredObject } from "../../kubernetes/stored-object.ts";
 import type { ClusterHistory } from "../history/cluster-history.ts";
 import { shown } from "./conflict.ts";
-import type { Step } from "./undo-plan.ts";
+import type { Step } from "./step.ts";
 
 type History = Pick<ClusterHistory, "read" | "oldest">;
 

@@ -5,7 +5,7 @@ import { shellWord } from "../../base/shell-word.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { definitionKey, locate } from "../../kubernetes/object-key.ts";
 import type { StoredObject } from "../../kubernetes/stored-object.ts";
-import type { Step } from "./undo-plan.ts";
+import type { Step } from "./step.ts";
 
 /** A key, given as a binary string, for a message. */
 export const shown = (name: string): string => escapeForTerminal(bytesOf(name));

@@ -16,7 +16,7 @@ import {
 import { StoredObject } from "../../kubernetes/stored-object.ts";
 import { clusterSource } from "../history/cluster-source.ts";
 import { readKeys } from "./read-keys.ts";
-import type { Step } from "./undo-plan.ts";
+import type { Step } from "./step.ts";
 import type { Cluster } from "./undo-request.ts";
 
 /** The values that are in memory at once. */

@@ -7,7 +7,7 @@ import { locate, volumeKey } from "../../kubernetes/object-key.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
 import { kubectl, shown } from "./conflict.ts";
 import { type Dependent, type Dependents, isClaim, removesObject } from "./dependents.ts";
-import { isWrite, type Step } from "./undo-plan.ts";
+import { isWrite, type Step } from "./step.ts";
 
 const RETAIN = JSON.stringify({ spec: { persistentVolumeReclaimPolicy: "Retain" } });
 

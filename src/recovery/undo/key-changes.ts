@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { binaryString } from "../../base/binary-string.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { isEditable } from "../../kubernetes/object-key.ts";
+import { StoredObject } from "../../kubernetes/stored-object.ts";
 import { compactedMeanwhile } from "../history/past.ts";
 import type { KeyEvent } from "../read/key-event.ts";
 import type { Selection } from "./selection.ts";
+import type { KeyEffect } from "./step.ts";
 
 /** The changed keys and their earlier values are held in memory. */
 const BYTES_MAX = 2 * 1024 ** 3;
@@ -16,11 +17,12 @@ const BYTES_PER_KEY = 500;
 export interface KeyChange {
   readonly existed: boolean;
   /** Undefined if the key did not exist, or was not part of the mistake. */
-  readonly before: Pick<KeyValue, "value" | "lease"> | undefined;
-  /** The lease that the key had before its first change, and the revision of that change. */
-  readonly first?: { readonly lease: bigint; readonly revision: number };
-  /** What the mistake has made of an object of Kubernetes, if that was written again later. */
-  after?: Uint8Array;
+  readonly before: KeyEffect["before"];
+  /** What the mistake has left. It has a value only if that is an object, and was written again later. */
+  after: KeyEffect["after"];
+  /** The lease that the key had before its first change. */
+  readonly lease: bigint;
+  readonly firstRevision: number;
   readonly isSelected: boolean;
   /** Of its last change. */
   revision: number;
@@ -42,33 +44,50 @@ export class KeyChanges {
   }
 
   /** Events must come in order of their revisions. A key's first one must have its previous pair. */
-  add({ kv: { key, modRevision: revision, version }, isDeleted, previous }: KeyEvent): void {
-    const name = binaryString(key);
+  add({ kv, isDeleted, previous }: KeyEvent): void {
+    const { createRevision, modRevision: revision } = kv;
+    const name = binaryString(kv.key);
     const known = this.keys.get(name);
     const isSelected = known?.isSelected ?? this.#selection.has(name);
     if (isSelected) this.untilRevision ||= revision;
-    if (known !== undefined) {
-      const isLeftByMistake =
-        previous?.modRevision === known.revision &&
-        known.revision <= this.untilRevision &&
-        revision > this.untilRevision;
-      if (isLeftByMistake && isSelected && known.before !== undefined && isEditable(name)) {
-        known.after = copyBytes(previous.value);
-        this.#count(previous.value.length);
-      }
-      Object.assign(known, { revision, isDeleted });
-      return;
-    }
+    const isMistake = revision <= (this.untilRevision || revision);
+    const change = known ?? this.#addKey(name, kv, previous, { isSelected, isMistake });
+    if (isMistake) change.after = isDeleted ? undefined : { createRevision, modRevision: revision };
+    else if (previous !== undefined) this.#keepForMerge(name, change, previous);
+    Object.assign(change, { revision, isDeleted });
+  }
+
+  #addKey(
+    name: string,
+    { modRevision: revision, version }: KeyEvent["kv"],
+    previous: KeyEvent["previous"],
+    { isSelected, isMistake }: { readonly isSelected: boolean; readonly isMistake: boolean },
+  ): KeyChange {
     // A compaction removes it without an error.
     if (previous === undefined && version !== 1) throw compactedMeanwhile(revision);
-    const isMistake = previous !== undefined && revision <= (this.untilRevision || revision);
-    const before = isMistake
-      ? { value: copyBytes(previous.value), lease: previous.lease }
-      : undefined;
-    const first = { lease: previous?.lease ?? 0n, revision };
-    const existed = previous !== undefined;
-    this.keys.set(name, { existed, before, first, isSelected, revision, isDeleted });
-    this.#count(BYTES_PER_KEY + key.length + (before?.value.length ?? 0));
+    const { value, lease = 0n, modRevision = 0 } = previous ?? {};
+    const change = {
+      existed: previous !== undefined,
+      before: isMistake ? value && { value: copyBytes(value), lease, modRevision } : undefined,
+      after: undefined,
+      lease,
+      firstRevision: revision,
+      isSelected,
+      revision,
+      isDeleted: false,
+    };
+    this.keys.set(name, change);
+    this.#count(BYTES_PER_KEY + name.length + (change.before?.value.length ?? 0));
+    return change;
+  }
+
+  #keepForMerge(name: string, change: KeyChange, { modRevision, value }: KeyEvent["kv"]): void {
+    const { before, after, isSelected } = change;
+    if (after?.modRevision !== modRevision || !isSelected || !before || !isEditable(name)) return;
+    // A terminating object counts as deleted, so no later version can be merged with it.
+    if (StoredObject.of(name, value)?.isTerminating !== false) return;
+    change.after = { ...after, value: copyBytes(value) };
+    this.#count(value.length);
   }
 
   #count(bytes: number): void {
@@ -77,9 +96,5 @@ export class KeyChanges {
       const text = "the changed keys exceed 2 GiB; undo longer prefixes, one at a time";
       throw new OperatingError(text);
     }
-  }
-
-  async addAll(batches: AsyncIterable<readonly KeyEvent[]>): Promise<void> {
-    for await (const events of batches) for (const event of events) this.add(event);
   }
 }

@@ -25,7 +25,7 @@ import { isOpaqueObject, StoredObject } from "../../kubernetes/stored-object.ts"
 import { concernedRule } from "../../kubernetes/update-rules.ts";
 import { commandText, conflict, kubectl, shown } from "./conflict.ts";
 import { type DestructionFacts, destructiveSteps } from "./destruction.ts";
-import { isWrite, type Step } from "./undo-plan.ts";
+import { isWrite, type Step } from "./step.ts";
 
 /** The order of the writes. Each owner in the plan adds one round to its dependents. */
 const ROUND = { container: 0, object: 1, opaque: 100, address: 101, removal: 102, namespace: 103 };

@@ -9,7 +9,7 @@ import { differingFields } from "../../kubernetes/revert-fields.ts";
 import { isOpaqueObject, StoredObject } from "../../kubernetes/stored-object.ts";
 import { DERIVED_TYPES } from "./plan-objects.ts";
 import { readKeys } from "./read-keys.ts";
-import { isWrite, type Step } from "./undo-plan.ts";
+import { isWrite, type Step } from "./step.ts";
 import type { Cluster } from "./undo-request.ts";
 
 /** The time that controllers get to react. */

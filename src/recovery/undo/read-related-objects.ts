@@ -14,7 +14,7 @@ import {
   type RelatedObjects,
 } from "./plan-objects.ts";
 import { list, readKeys, unlessDenied } from "./read-keys.ts";
-import { isWrite, type Step } from "./undo-plan.ts";
+import { isWrite, type Step } from "./step.ts";
 import type { Cluster } from "./undo-request.ts";
 
 const DENIED = "permission denied; repeat this as a user who may read all keys";

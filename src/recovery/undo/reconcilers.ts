@@ -8,7 +8,7 @@ import { locate } from "../../kubernetes/object-key.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
 import { commandText, shown } from "./conflict.ts";
 import { list, readKeys, unlessDenied } from "./read-keys.ts";
-import { isWrite, type Step } from "./undo-plan.ts";
+import { isWrite, type Step } from "./step.ts";
 import type { Cluster } from "./undo-request.ts";
 
 /** One sentence for each source that is not known to be suspended, and whose writes the steps revert. */

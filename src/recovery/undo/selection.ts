@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { shellWord } from "../../base/shell-word.ts";
 import { scopeOf } from "../../kubernetes/object-key.ts";
 import { KeyPattern } from "./key-pattern.ts";
+
+export const PATTERN_RULE = "a pattern must match the whole key, and * is any text";
 
 type Flag = "match" | "namespace" | "exclude";
 
@@ -51,9 +54,22 @@ export class Selection {
     return this.#all.filter(({ isUsed }) => !isUsed);
   }
 
+  /** Why an undo refuses those values. */
+  doubts(kind: string): string[] {
+    return this.unused.map(
+      ({ flag, text }) => `${unusedText(flag, text, kind)}; correct it, or omit it`,
+    );
+  }
+
   get #all(): Condition[] {
     return [...this.#matches, ...this.#namespaces, ...this.#excludes];
   }
+}
+
+/** Says that a value of a selection may be mistyped. */
+export function unusedText(flag: Flag, text: string, kind: string): string {
+  const rule = flag === "namespace" ? "" : `; ${PATTERN_RULE}`;
+  return `--${flag} ${shellWord(text)} applies to no ${kind}${rule}`;
 }
 
 /** Undefined without conditions. */

@@ -5,7 +5,7 @@ import type { TxnRequest } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { binaryString } from "../../base/binary-string.ts";
 import { type Client, RpcError } from "../../client/index.ts";
-import type { Step } from "./undo-plan.ts";
+import type { Step } from "./step.ts";
 import { LEASE_DENIED, writePlan } from "./write-plan.ts";
 
 function restoring(name: string, action: Step["action"] = "restore"): Step {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The third step of an undo: each key is written only if it is still as the plan has seen it.
+// Each key is written only if it is still as the plan has seen it.
 
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { bytesOf } from "../../base/binary-string.ts";
 import { type CallOptions, type Client, isRpcError } from "../../client/index.ts";
 import { restoreKey } from "./restore-key.ts";
-import { isWrite, LEASE_EXPIRED, type Step } from "./undo-plan.ts";
+import { isWrite, LEASE_EXPIRED, type Step } from "./step.ts";
 
 export const LEASE_DENIED = "permission denied for it, or for another key of its lease";
 

@@ -7,8 +7,10 @@ import { localTime } from "../../base/local-time.ts";
 import { valueDifference } from "../../cli/values/value-difference.ts";
 import { failureText } from "../../client/failure-text.ts";
 import { RevisionTimes } from "../../recovery/history/revision-times.ts";
-import { isLockKey, restoreKey } from "../../recovery/undo/restore-key.ts";
-import { type Access, callOptions, type KeyRange } from "../access.ts";
+import { prepareKeyUndo } from "../../recovery/revert/index.ts";
+import { LEASE_EXPIRED, LOCK } from "../../recovery/undo/step.ts";
+import { CHANGED } from "../../recovery/undo/write-plan.ts";
+import { type Access, CALL_MS, callOptions, type KeyRange } from "../access.ts";
 import type { Change } from "../changes.ts";
 import { ListCursor } from "../list-cursor.ts";
 import { type Row, row, type Size, type Span, sideBySide } from "../row.ts";
@@ -136,20 +138,27 @@ export class HistoryView {
         ? `Delete ${name}?`
         : `Give ${name} its value of revision ${revision} back?`;
     const run = async (): Promise<string> => {
-      const now = latest.bytes === undefined ? undefined : { modRevision: latest.revision };
-      const earlier = await this.#versionAt(key, revision);
-      if (now === undefined && isLockKey(key, earlier?.lease ?? 0n))
-        return `not changed: ${name} is of a lock or an election (see etcdx ctl undo --help)`;
-      const outcome = await restoreKey(this.#access, key, now, earlier, callOptions());
+      const obstacle = await this.#restore(latest, revision);
       await this.read();
       this.#cursor.at = 0;
-      return {
-        done: `restored ${name} to revision ${revision}`,
-        changed: `${name} was changed meanwhile`,
-        leaseExpired: `not changed: the lease of ${name} has expired (see etcdx ctl undo --help)`,
-      }[outcome];
+      return outcomeText(obstacle, name, revision);
     };
     return { question, run };
+  }
+
+  /** Returns why nothing was written; undefined on success. */
+  async #restore(latest: Version, revision: number): Promise<string | undefined> {
+    const { key } = latest;
+    const now = await this.#versionAt(key, latest.revision);
+    const earlier = await this.#versionAt(key, revision);
+    const client = this.#access.connect();
+    try {
+      const undo = { key, now, earlier, includesLocks: false, dropsExpiredLeases: false };
+      const plan = await prepareKeyUndo({ client, patienceMs: CALL_MS }, undo);
+      return plan.refusal ?? plan.doubts[0] ?? (await plan.write());
+    } finally {
+      client.close();
+    }
   }
 
   rows({ columns, rows }: Size): Row[] {
@@ -252,6 +261,15 @@ export class HistoryView {
     const options = { ...callOptions(), repeatable: true };
     return (await this.#access.call(KVService.range, request, options)).kvs[0];
   }
+}
+
+function outcomeText(obstacle: string | undefined, name: string, revision: number): string {
+  const help = "(see etcdx ctl undo --help)";
+  if (obstacle === undefined) return `restored ${name} to revision ${revision}`;
+  if (obstacle === CHANGED) return `${name} was changed meanwhile`;
+  if (obstacle === LOCK) return `not changed: ${name} is of a lock or an election ${help}`;
+  if (obstacle === LEASE_EXPIRED) return `not changed: the lease of ${name} has expired ${help}`;
+  return `not changed: ${obstacle}`;
 }
 
 /** The time of day, and without seconds the date if that is not today; empty if it is not known. */

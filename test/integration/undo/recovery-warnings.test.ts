@@ -11,7 +11,7 @@ import {
   listArchive,
   snapshotMarkerDirectory,
 } from "../../../src/recovery/files/index.ts";
-import { SINGLE_LEASES_MAX } from "../../../src/recovery/undo/read-undo.ts";
+import { SINGLE_LEASES_MAX } from "../../../src/recovery/undo/expired-leases.ts";
 import { readMetric } from "../../support/harness/metrics.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { archivedMember } from "../backups/archived-member.ts";

@@ -10,7 +10,7 @@ import { openSession, type Session, withClient } from "../../../cli/connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { selectionFlags } from "../../../cli/flags/key-flags.ts";
 import { archiveOf, periodEnd, periodStart } from "../../../cli/flags/recovery-flags.ts";
-import { selectionOf, unusedText } from "../../../cli/flags/selection-flags.ts";
+import { selectionOf } from "../../../cli/flags/selection-flags.ts";
 import { historyOf } from "../../../cli/keys/open-history.ts";
 import { unlessStored } from "../../../cli/keys/open-keys.ts";
 import { Records } from "../../../cli/keys/records.ts";
@@ -22,6 +22,7 @@ import type { PeriodQuery } from "../../../recovery/history/archived-versions.ts
 import { RevisionTimes } from "../../../recovery/history/revision-times.ts";
 import { type KeyVersion, versionsAfter } from "../../../recovery/history/versions.ts";
 import { pointText, type Target } from "../../../recovery/read/target.ts";
+import { unusedText } from "../../../recovery/undo/selection.ts";
 import { type ReadEarlier, VersionDifferences } from "./version-differences.ts";
 
 interface Listing extends PeriodQuery {

@@ -15,10 +15,9 @@ import { catchStopSignals } from "../../../cli/terminal/stop-signals.ts";
 import { differenceText, showsDifferences } from "../../../cli/values/difference-text.ts";
 import { revisionsText } from "../../../recovery/changes/change.ts";
 import { applyUndo, type UndoPlan } from "../../../recovery/revert/index.ts";
-import { isWrite, LOCK, type Step } from "../../../recovery/undo/undo-plan.ts";
+import { isWrite, keepsMistake, LOCK, type Step } from "../../../recovery/undo/step.ts";
 import { type Cluster, callOptions } from "../../../recovery/undo/undo-request.ts";
 import { LEASE_DENIED, type Written } from "../../../recovery/undo/write-plan.ts";
-import { keepsMistake } from "./undo-advice.ts";
 
 /** The preview has the changed lines of this many keys, and of each at most this many. */
 const SHOWN = { keys: 20, changedLines: 40, wholeValueLines: 5 };
@@ -83,7 +82,11 @@ async function showSteps({ call, cluster, records }: PlanRun, steps: readonly St
 }
 
 /** @param doubts those of the command line, which precede the plan's */
-export function refuseUnlessForced(run: PlanRun, plan: UndoPlan, doubts: readonly string[]): void {
+export function refuseUnlessForced(
+  run: PlanRun,
+  plan: UndoPlan,
+  doubts: readonly string[] = [],
+): void {
   const { call, records } = run;
   const all = [...doubts, ...plan.doubts];
   if (all.length > 0 && !call.values.bool("force")) writeRecords(records, plan.steps, true);

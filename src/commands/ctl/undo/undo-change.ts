@@ -7,10 +7,15 @@ import { printable } from "../../../base/terminal-text.ts";
 import type { Call } from "../../../cli/command.ts";
 import { openSession } from "../../../cli/connect.ts";
 import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
-import { selectionOf, unusedText } from "../../../cli/flags/selection-flags.ts";
+import { selectionOf } from "../../../cli/flags/selection-flags.ts";
 import { readableRange, withWrites } from "../../../cli/keys/open-writes.ts";
 import { Records } from "../../../cli/keys/records.ts";
-import { commandFor, leaseSwitches, revertKeyCommand } from "../../../cli/keys/undo-query.ts";
+import {
+  commandFor,
+  leaseRules,
+  leaseSwitches,
+  revertKeyCommand,
+} from "../../../cli/keys/undo-query.ts";
 import {
   type Change,
   parseChangeId,
@@ -62,8 +67,7 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
       sources,
       range: await readableRange(sources, prefix),
       isSelected: (name) => name.startsWith(start) && selection.has(name),
-      dropsExpiredLeases: values.bool("drop-expired-leases"),
-      includesLocks: values.bool("include-locks"),
+      ...leaseRules(call),
       revertKeyCommand: (name, revision) =>
         revertKeyCommand({ call, session, prefix }, name, revision, "latest"),
     };
@@ -138,9 +142,7 @@ function titleOf(named: readonly Change[]): string {
 }
 
 function selectionDoubts({ selection, prefix }: ChangeRun, { keys }: ChangeUndoPlan): string[] {
-  const doubts = selection.unused.map(
-    ({ flag, text }) => `${unusedText(flag, text, "key of the change")}; correct it, or omit it`,
-  );
+  const doubts = selection.doubts("key of the change");
   if (keys.selected === 0)
     doubts.push(
       `the change has no key under ${printable(prefix)}, or none that the selection includes`,

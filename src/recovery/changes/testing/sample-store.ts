@@ -3,12 +3,13 @@
 import type { KeyValue } from "../../../api/gen/mvccpb.ts";
 import { bytesOf } from "../../../base/binary-string.ts";
 import { StoredObject } from "../../../kubernetes/stored-object.ts";
+import { planKeys, presentVersion } from "../../revert/plan-keys.ts";
+import { rulesOfChange } from "../../revert/prepare-change-undo.ts";
 import { candidatesOf, dependentsAmong, removesObject } from "../../undo/dependents.ts";
 import { planObjects, type RelatedObjects } from "../../undo/plan-objects.ts";
 import type { Change } from "../change.ts";
 import { Grouper } from "../grouper.ts";
 import { isCertain, partsAround } from "../parts.ts";
-import { planChange } from "../plan-change.ts";
 
 const RULES = {
   dropsExpiredLeases: false,
@@ -96,10 +97,10 @@ export class Store {
   plan(change = this.changes.at(-1), related: Partial<RelatedObjects> = {}) {
     const facts = {
       effects: change?.effects ?? new Map(),
-      present: this.present,
+      present: new Map([...this.present].map(([name, kv]) => [name, presentVersion(name, kv)])),
       expiredLeases: new Set<bigint>(),
     };
-    const steps = planChange(RULES, facts);
+    const steps = planKeys(rulesOfChange(RULES), facts);
     const removed = new Set(steps.filter(removesObject).map(({ name }) => name));
     const dependents = dependentsAmong(candidatesOf(this.present), removed);
     const volumes = new Map(

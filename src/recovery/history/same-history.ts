@@ -13,10 +13,10 @@ import { equalBytes } from "../../base/bytes.ts";
 import { type KeyRange, prefixRange } from "../../base/key-range.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { isRpcError, withinRateLimits } from "../../client/index.ts";
-import type { ArchiveReader } from "../history/archive.ts";
-import { type ClusterReading, clusterSource } from "../history/cluster-source.ts";
-import { eachPair, pairsByKey } from "../history/key-source.ts";
-import { isReadable } from "../history/past.ts";
+import type { ArchiveReader } from "./archive.ts";
+import { type ClusterReading, clusterSource } from "./cluster-source.ts";
+import { eachPair, pairsByKey } from "./key-source.ts";
+import { isReadable } from "./past.ts";
 
 /** The first keys of the archive that are compared too, because the prefix may be empty in both histories. */
 const SAMPLE_KEYS = 8;

@@ -8,11 +8,11 @@ import {
   deployment,
   type Sample,
 } from "../../kubernetes/testing/sample-objects.ts";
+import { Change } from "../changes/change.ts";
+import { whatOf } from "../changes/summary.ts";
+import { AROUND, inShop, jsonObject, Store } from "../changes/testing/sample-store.ts";
 import { planObjects } from "../undo/plan-objects.ts";
-import { isWrite } from "../undo/undo-plan.ts";
-import { Change } from "./change.ts";
-import { whatOf } from "./summary.ts";
-import { AROUND, inShop, jsonObject, Store } from "./testing/sample-store.ts";
+import { isWrite } from "../undo/step.ts";
 
 const keyOf = (name: string): string => `/registry/deployments/shop/${name}`;
 const object = (uid: string, more: Partial<Sample> = {}) =>
