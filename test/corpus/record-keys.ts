@@ -39,7 +39,11 @@ export async function recordKeys(stage: Stage): Promise<Command[]> {
     return revisions;
   };
   const patroni = await startPatroni(stage);
-  await note("apisix init_etcd", await admin("put", ["routes/", "upstreams/"]), "setup");
+  await note(
+    "apisix init_etcd",
+    await admin("put", ["routes/", "upstreams/", "routes/site"]),
+    "setup",
+  );
   const bootstrap = etcd.writes.map(({ revision }) => revision);
   commands.push({ text: "patroni bootstrap", actor: "setup", revisions: bootstrap });
   for (let round = 0; round < ROUNDS; round++) {
@@ -55,6 +59,10 @@ export async function recordKeys(stage: Stage): Promise<Command[]> {
     await note(`edit ${routes[0]}`, await admin("put", routes.slice(0, 1)));
     const deleted = routes.slice(round % 2 === 0 ? 0 : 2);
     await note(`delete ${deleted.join(" ")}`, await admin("deleterange", deleted));
+    // One script makes a new upstream and points a route to it. Some also remove the old one.
+    const moved = await admin("put", [`upstreams/${round}b`, "routes/site"]);
+    const pruned = await admin("deleterange", round % 2 === 1 ? [`upstreams/${round - 1}b`] : []);
+    await note(`move routes/site to upstreams/${round}b`, [...moved, ...pruned]);
   }
   return commands;
 }

@@ -44,15 +44,10 @@ function outwards(change: Change, others: readonly Change[]): Change[] {
     !(isOneKey && rewrites(...inOrder(change, other)));
   let edge = change;
   for (const other of others) {
-    // Without times, only the adjacent write can be close.
+    // An unknown time is no pause, so without times, only an unrelated write ends the search.
     const isTimeless = !change.isOfKubernetes && !(edge.isTimeExact && other.isTimeExact);
-    const isNear = isTimeless
-      ? folderOf(other) === folderOf(change)
-      : isWithinWindow(...inOrder(edge, other));
-    if (!isNear || !isRelated(other)) {
-      if (isTimeless) break;
-      continue;
-    }
+    if (isTimeless && !isRelated(other)) break;
+    if (!isTimeless && !(isWithinWindow(...inOrder(edge, other)) && isRelated(other))) continue;
     if (other.author === change.author) edge = other;
     if (found.push(other) === NEIGHBOURS_MAX) break;
   }
@@ -63,8 +58,8 @@ function inOrder(one: Change, other: Change): [Change, Change] {
   return one.first < other.first ? [one, other] : [other, one];
 }
 
-const folderOf = ({ places }: Change): string => sharedFolder(places);
-const topFolderOf = (change: Change): string => /^.[^/]*\//.exec(folderOf(change))?.[0] ?? "";
+const topFolderOf = ({ places }: Change): string =>
+  /^.[^/]*\//.exec(sharedFolder(places))?.[0] ?? "";
 
 /** A pause counts only if the known times prove it. */
 function isWithinWindow({ end }: Change, later: Change): boolean {
@@ -83,9 +78,8 @@ function rewrites(earlier: Change, later: Change): boolean {
 
 function mayBeOneCommand(earlier: Change, later: Change): boolean {
   if (earlier.author === HELM || later.author === HELM) return mayBeOneRun(earlier, later);
-  // A script repeats one kind of request, and a transaction is complete.
-  if (!earlier.isOfKubernetes)
-    return earlier.signature !== "" && earlier.signature === later.signature;
+  // A script can mix creates, edits and deletes, but a transaction is complete.
+  if (!earlier.isOfKubernetes) return earlier.signature !== "" && later.signature !== "";
   const authors = [earlier.author, later.author];
   if (earlier.author === later.author || authors.includes(UNKNOWN)) return true;
   return authors.includes(DELETE) && authors.every(mayDelete);

@@ -116,15 +116,28 @@ test("without times, each put is a change, also beside one that has a time", () 
   store.write(put("/apisix/upstreams/2"), 1);
   for (let count = 0; count < 6; count++) store.write(put("/apisix/upstreams/2"), 1);
   expect(store.changes.map(({ id }) => id).join()).toBe("2,3,4,5,6,7,8,9");
-  expect(store.changes.filter((change) => !store.offer(change).isCertain)).toEqual([]);
+  const uncertain = store.changes.filter((change) => !store.offer(change).isCertain);
+  expect(uncertain.map(({ id }) => id)).toEqual(["2", "3"]);
 });
 
-test("without times, the adjacent like writes in one folder are offered", () => {
+test("without times, the writes in one top folder are offered, back to an earlier write of the key", () => {
   const store = new Store();
   store.hasTimes = false;
-  for (const key of ["/a/r/0", "/a/u/1", "/a/r/1", "/b/x", "/a/r/2", "/a/r/3"])
+  for (const key of ["/a/r/0", "/a/r/3", "/a/u/1", "/b/x", "/a/r/2", "/a/r/3"])
     store.write(put(key));
   expect(store.offer().parts).toEqual(["3", "+1", "+2"]);
+});
+
+test("the undo of a script that mixes creates, edits and deletes offers all of them", () => {
+  const store = new Store();
+  for (const key of ["/a/routes/site", "/a/upstreams/old"]) store.write(put(key));
+  store.write(put("/a/upstreams/new"));
+  store.write(put("/a/routes/site"), 5);
+  store.write({ "/a/upstreams/old": undefined }, 5);
+  expect(store.offer(store.changes.at(-2))).toEqual({
+    parts: ["site", "+new", "+old"],
+    isCertain: false,
+  });
 });
 
 test("of a key that a program keeps writing, the newest write stays a change", () => {
