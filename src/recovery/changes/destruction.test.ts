@@ -87,6 +87,23 @@ test("an object that Helm would keep stays", () => {
   ]);
 });
 
+test("an encrypted Secret stays if its release is reverted, since Helm may keep it", () => {
+  const store = new Store();
+  const secret = (name: string) => ({ [`/registry/secrets/shop/${name}`]: ENCRYPTED });
+  store.write(secret("sh.helm.release.v1.r.v1"));
+  store.write(secret("password"), 1);
+  expect(store.plan()).toMatchObject([
+    {
+      action: "conflict",
+      reason:
+        "it is encrypted, and Helm may keep it; to delete it, run `kubectl delete secrets password -n shop`",
+    },
+    { action: "delete" },
+  ]);
+  store.write(secret("own"), 3_600_000);
+  expect(store.plan()).toMatchObject([{ action: "delete" }]);
+});
+
 test.each([
   { versions: ["1 Delete", "3 Delete"], action: "conflict" },
   { versions: ["1 Delete", "1 Retain"], action: "conflict" },

@@ -12,6 +12,9 @@ import { activeReconcilers } from "../undo/reconcilers.ts";
 import { isWrite, type Step } from "../undo/step.ts";
 import type { Cluster } from "../undo/undo-request.ts";
 
+/** These only follow other objects. */
+const CONTROL_PLANE = /^(kube-|kubelet$|k3s$)/;
+
 /** Each text is a sentence without a final period. */
 export interface UndoPlan {
   readonly steps: readonly Step[];
@@ -19,8 +22,6 @@ export interface UndoPlan {
   readonly doubts: readonly string[];
   /** Why its result will not last. */
   readonly relapses: readonly string[];
-  /** What the user should know before confirming it. */
-  readonly notes: readonly string[];
 }
 
 /**
@@ -34,16 +35,23 @@ export async function checkPlan(
 ): Promise<UndoPlan> {
   const related = await readRelatedObjects(cluster, given);
   const steps = planObjects(given, related, Date.now());
-  const managers = new Set(steps.filter(isWrite).flatMap(({ mistake }) => mistake?.manager ?? []));
   return {
     steps,
     doubts: [...related.doubts, ...(await collectorDoubts(cluster.history, steps, lastRevision))],
-    relapses: await activeReconcilers(cluster, steps),
-    notes: [...managers]
-      .filter((manager) => !isOfPerson(manager))
-      .map(
-        (manager) =>
-          `${printable(manager)} has made this change. If that program still runs, it may make it again, so stop it or correct its input`,
-      ),
+    relapses: [...(await activeReconcilers(cluster, steps)), ...otherPrograms(steps)],
   };
+}
+
+/** Nothing in etcd shows whether another program than Argo CD or Flux has been stopped. */
+function otherPrograms(steps: readonly Step[]): string[] {
+  const managers = steps
+    .filter(isWrite)
+    .flatMap(({ mistake }) => (!mistake?.isCascade && mistake?.manager) || []);
+  return [...new Set(managers)]
+    .filter((manager) => !isOfPerson(manager) && !CONTROL_PLANE.test(manager))
+    .map(
+      (manager) =>
+        `${printable(manager)} has made this change, and may make it again unless it is stopped, which this cluster does not show; ` +
+        "correct its input, and until then stop it, for example with `kubectl scale deployment NAME --replicas=0`",
+    );
 }

@@ -3,7 +3,7 @@
 // An undo destroys nothing that it cannot take back. etcd has only the objects, so a volume's data is gone
 // for good, and so is an object that the garbage collector deletes without a change of its own.
 
-import { locate, volumeKey } from "../../kubernetes/object-key.ts";
+import { HELM_RELEASE, locate, volumeKey } from "../../kubernetes/object-key.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
 import { kubectl, shown } from "./conflict.ts";
 import { type Dependent, type Dependents, isClaim, removesObject } from "./dependents.ts";
@@ -31,11 +31,13 @@ export function destructiveSteps(
 ): Map<string, string> {
   const plan = { ...facts, writes: new Map(steps.filter(isWrite).map((it) => [it.name, it])) };
   const reasons = new Map<string, string>();
+  const revertsRelease = plan.writes.values().some((it) => it.action === "delete" && isRecord(it));
   for (const step of plan.writes.values()) {
     const reason = removesObject(step)
       ? (keptByHelm(step) ?? ownData(step, plan) ?? lostDependent(step, plan))
       : scaledClaims(step);
-    if (reason !== undefined) reasons.set(step.name, reason);
+    const harm = reason ?? (revertsRelease ? hiddenPolicy(step) : undefined);
+    if (harm !== undefined) reasons.set(step.name, harm);
   }
   return reasons;
 }
@@ -44,6 +46,15 @@ function keptByHelm({ name, now }: Step): string | undefined {
   const policy = now?.metadata.annotations?.["helm.sh/resource-policy"];
   return String(policy).trim().toLowerCase() === "keep"
     ? `Helm would keep it; to delete it, run ${kubectl("delete", name, now)}`
+    : undefined;
+}
+
+const isRecord = ({ name }: Step): boolean => HELM_RELEASE.test(locate(name)?.name ?? "");
+
+/** Helm's record is encrypted too, so nothing shows which objects are of the release, or which it keeps. */
+function hiddenPolicy(step: Step): string | undefined {
+  return step.action === "delete" && step.isOpaque && !isRecord(step)
+    ? `it is encrypted, and Helm may keep it; to delete it, run ${kubectl("delete", step.name, undefined)}`
     : undefined;
 }
 

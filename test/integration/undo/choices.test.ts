@@ -175,6 +175,17 @@ test.each([
   expect(await values("/registry/configmaps/")).toContain('"data":"good"');
 });
 
+test("the undo of another program's write names that program, and exits with 7", async () => {
+  const { ctl, apply, values } = await cluster();
+  await apply("configmaps/a/c", "ConfigMap", "kubectl-create", { data: "good" });
+  const mistake = await apply("configmaps/a/c", "ConfigMap", "fleetagent", { data: "bad" });
+  expect(await ctl(`undo --revisions ${mistake} --yes`)).toMatchObject({
+    code: 7,
+    stderr: expect.stringContaining("fleetagent has made this change, and may make it again"),
+  });
+  expect(await values("/registry/configmaps/")).toContain('"data":"good"');
+});
+
 test("the undo of a new Service releases its node port and its address", async () => {
   const { ctl, etcd } = await cluster();
   const [bitmap, address] = [

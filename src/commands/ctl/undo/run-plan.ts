@@ -54,7 +54,7 @@ export async function showPlan(run: PlanRun, plan: UndoPlan, summary: readonly s
   for (const step of steps)
     if (step.action === "exclude" && step.reason !== undefined) records.tell(lineOf(step));
   const omissions = steps.flatMap((step) => (step.action !== "conflict" && step.omission) || []);
-  records.tell([...omissions, ...plan.relapses, ...plan.notes].map((text) => `Note: ${text}\n`));
+  records.tell([...omissions, ...plan.relapses].map((text) => `Note: ${text}\n`));
   records.tell(summary.map((line) => `${line}\n`));
   if (steps.some(({ reason }) => reason === LOCK))
     records.tell([
