@@ -79,6 +79,21 @@ test("a folder shows its latest changes, also where the history was compacted", 
   expect(await get("app/old")).toBeUndefined();
 });
 
+test("bringing back a deletion destroys nothing that an undo would leave", async () => {
+  const { play, put, remove, get } = await start();
+  const key = "/registry/secrets/shop/key";
+  const metadata = { uid: "u", annotations: { "helm.sh/resource-policy": "keep" } };
+  const kept = JSON.stringify({ apiVersion: "v1", kind: "Secret", metadata });
+  await put(key, "old");
+  await remove(key);
+  await put(key, kept);
+  await play("2", "> /");
+  await play("h", "what each changed");
+  await play("jr", `Delete ${key}?`);
+  await play("y", "not changed: Helm would keep it");
+  expect(await get(key)).toBe(kept);
+});
+
 test("a search selects a key that is newer than the list", async () => {
   const { play, put } = await start();
   await put("alpha", "1");

@@ -100,6 +100,43 @@ thorough(
 );
 
 thorough(
+  "a signal ends an undo with the command that takes it back, and the loss of a member does not end it",
+  async () => {
+    const { cluster, etcd, roles } = await archivedCluster();
+    const [leader, survivor] = await roles();
+    const [lost = "", lasting = ""] = [leader, survivor].map((at) => cluster.endpoints[at]);
+    const { undo, state, undone } = await mistake(etcd(survivor), "/app/");
+    const deleted = await state(etcd(survivor));
+
+    using relay = await TcpRelay.open(lost);
+    const reached = relay.dropAfter(INTERRUPTED_AFTER_BYTES, "responses");
+    const { child, ended } = start(undo, relay.endpoint);
+    expect(await Promise.race([reached, ended])).toBeUndefined();
+    child.kill("SIGINT");
+    // The writes in flight are sent again, so that the command learns their revisions.
+    void relay.dropAfter(Infinity, "responses");
+    relay.reset();
+    const { code, stderr } = await ended;
+    expect([code, stderr]).toEqual([1, expect.stringContaining("interrupted")]);
+    const { length } = await state(etcd(survivor));
+    expect([length > 1, length < KEYS], `${length} keys`).toEqual([true, true]);
+    const rollback = /To take this back: etcdx (undo --revisions \S+)/.exec(stderr)?.[1];
+    expect(await start(`${rollback} --yes`, lasting).ended).toEqual({ code: 0, stderr: "" });
+    expect(await state(etcd(survivor))).toEqual(deleted);
+
+    // Each of the two endpoints gets half of the writes.
+    const inFlight = relay.dropAfter(INTERRUPTED_AFTER_BYTES / 2, "responses");
+    const whole = start(`${undo} --deleted`, `${relay.endpoint},${lasting}`).ended;
+    expect(await Promise.race([inFlight, whole])).toBeUndefined();
+    await cluster.kill(leader);
+    relay[Symbol.dispose]();
+    expect(await whole).toMatchObject({ code: 0 });
+    expect(await state(etcd(survivor))).toEqual(undone);
+  },
+  240_000,
+);
+
+thorough(
   "with a silent leader among the endpoints, the others archive, and undo works",
   async () => {
     const { cluster, etcd, repeated, roles, backups, archived, signal } = await archivedCluster();
