@@ -35,6 +35,16 @@ const ENCRYPTION = JSON.stringify({
   ],
 });
 
+const COMPRESSION = JSON.stringify({
+  apiVersion: "apiserver.config.k8s.io/v1alpha1",
+  kind: "StorageCompressionConfiguration",
+  compressionResources: [{ resources: ["*.*"], algorithm: "Deflate" }],
+});
+/** From Kubernetes 1.38 on. */
+const canCompress =
+  hasPrograms &&
+  spawnSync("kube-apiserver", ["--help"]).stdout.includes("--storage-compression-config");
+
 /** An operator that writes one object all the time. */
 const OTHER_WRITES = `while sleep 1; do
   kubectl -n default annotate cm pulse --overwrite --field-manager=operator at=$((++count))
@@ -80,14 +90,19 @@ async function startPods(server: KubeApiserver): Promise<void> {
 }
 
 /** An API server on etcd with its controllers, and a shell that reaches both. */
-async function startKubernetes(hasArchive: boolean) {
+async function startKubernetes(hasArchive: boolean, compresses = false) {
   const recorded = await RecordedCluster.create([ETCD]);
   if (hasArchive) await recorded.start();
   const cwd = tempDir();
   mkdirSync(join(cwd, "chart", "templates"), { recursive: true });
-  for (const [name, text] of Object.entries({ ...chartFiles, encryption: ENCRYPTION }))
-    writeFileSync(join(cwd, name), text);
+  const files = { ...chartFiles, encryption: ENCRYPTION, compression: COMPRESSION };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
   const flags = hasArchive ? [`--encryption-provider-config=${join(cwd, "encryption")}`] : [];
+  if (compresses)
+    flags.push(
+      `--storage-compression-config=${join(cwd, "compression")}`,
+      "--min-compatibility-version=1.38",
+    );
   const env = {
     PATH: `${join(root, "bin")}:${process.env["PATH"]}`,
     HOME: cwd,
@@ -190,10 +205,13 @@ withPrograms.each([
   "each mistake is found in $name, and reverted",
   { timeout: 1_800_000 },
   async ({ hasArchive }) => {
-    const kubernetes = await startKubernetes(hasArchive);
+    const compresses = canCompress && !hasArchive;
+    const kubernetes = await startKubernetes(hasArchive, compresses);
     const { recorded, sh, restore } = kubernetes;
     const from = hasArchive ? `--from ${recorded.dataDir}` : "";
     const before = await untilReady(kubernetes);
+    const stored = await sh("etcdx ctl get /registry/deployments/shop/web --print-value-only");
+    expect(stored.startsWith("\0k8s")).toBe(compresses);
     for (const [at, mistake] of MISTAKES.entries()) {
       const { command } = mistake;
       if (hasArchive && at === BEFORE_RESTORE) await restore();
