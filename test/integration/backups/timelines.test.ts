@@ -45,7 +45,12 @@ const valueAfter = async (...words: readonly string[]) => (await restored(...wor
 /** Starts a member on a data directory, waits for so many timelines, writes, and stops it. */
 async function runOn(dataDir: string, directory: string, timelines: number, ...values: string[]) {
   const archiving = [`--backup-dir=${directory}`, "--archive", "--archive-interval=100ms"];
-  const member = await connected(`--data-dir=${dataDir}`, ...archiving);
+  // A store that is older than its backups starts only on request.
+  const member = await connected(
+    `--data-dir=${dataDir}`,
+    ...archiving,
+    "--bootstrap-despite-backups",
+  );
   await vi.waitFor(
     async () => expect(await timelinesIn(directory)).toHaveLength(timelines),
     PATIENCE,
