@@ -23,3 +23,20 @@ export function widthOf(text: string): number {
   stringWidth ??= loadStringWidth();
   return stringWidth(text);
 }
+
+let segments: Intl.Segmenter | undefined;
+
+/** A text that is wider than this, cut to exactly that width with `…` at its end. */
+export function cutToWidth(text: string, width: number): string {
+  if (isPlainAscii(text)) return `${text.slice(0, width - 1)}…`;
+  segments ??= new Intl.Segmenter(undefined, { granularity: "grapheme" });
+  let out = "";
+  let used = 0;
+  for (const { segment } of segments.segment(text)) {
+    const own = widthOf(segment);
+    if (used + own > width - 1) break;
+    out += segment;
+    used += own;
+  }
+  return `${out}…${" ".repeat(width - 1 - used)}`;
+}

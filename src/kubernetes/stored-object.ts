@@ -28,6 +28,7 @@ export interface Manager {
 
 export interface Metadata {
   readonly name?: string;
+  readonly generateName?: string;
   readonly uid?: string;
   readonly generation?: number;
   readonly creationTimestamp?: string;

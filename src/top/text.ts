@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { localTime } from "../base/local-time.ts";
-import { isPlainAscii, widthOf } from "../base/text-width.ts";
+import { cutToWidth, widthOf } from "../base/text-width.ts";
 
 export { bytesText, countText, millisecondsText, spanText } from "../base/quantity-text.ts";
 
@@ -12,20 +12,20 @@ export { widthOf };
 export function fitLeft(text: string, width: number): string {
   if (width <= 0) return "";
   const own = widthOf(text);
-  return own <= width ? text + " ".repeat(width - own) : cut(text, width);
+  return own <= width ? text + " ".repeat(width - own) : cutToWidth(text, width);
 }
 
 /** Pads or truncates a text to an exact width, aligned to the right. */
 export function fitRight(text: string, width: number): string {
   const own = widthOf(text);
-  return own <= width ? " ".repeat(width - own) + text : cut(text, width);
+  return own <= width ? " ".repeat(width - own) + text : cutToWidth(text, width);
 }
 
 /** A URL of at most this width. A longer one loses the end of its host, and keeps its port. */
 export function fitUrl(url: string, width: number): string {
   if (widthOf(url) <= width) return url;
   const port = /:\d+$/.exec(url)?.[0] ?? "";
-  return cut(url, width - port.length) + port;
+  return cutToWidth(url, width - port.length) + port;
 }
 
 /** A text of at most this width; `…` replaces its beginning. */
@@ -34,22 +34,6 @@ export function endOf(text: string, width: number): string {
   const characters = [...text].slice(-width);
   while (characters.length > 0 && widthOf(characters.join("")) >= width) characters.shift();
   return `…${characters.join("")}`;
-}
-
-let segments: Intl.Segmenter | undefined;
-
-function cut(text: string, width: number): string {
-  if (isPlainAscii(text)) return `${text.slice(0, width - 1)}…`;
-  segments ??= new Intl.Segmenter(undefined, { granularity: "grapheme" });
-  let out = "";
-  let used = 0;
-  for (const { segment } of segments.segment(text)) {
-    const own = widthOf(segment);
-    if (used + own > width - 1) break;
-    out += segment;
-    used += own;
-  }
-  return `${out}…${" ".repeat(width - 1 - used)}`;
 }
 
 /** Wraps a text between words; rows after the first get the given indentation. */

@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { KubeApiserver } from "../support/harness/kube-apiserver.ts";
+import { auditFlags, KubeApiserver } from "../support/harness/kube-apiserver.ts";
 import type { SeededRandom } from "../support/harness/seeded-random.ts";
 import { runPrograms, sender } from "./programs.ts";
 import type { Command } from "./recording.ts";
@@ -44,7 +44,10 @@ export async function recordKubernetes(stage: Stage, isEncrypted: boolean): Prom
   const [encryption, kubeconfig] = [join(directory, "encryption"), join(directory, "kubeconfig")];
   writeFileSync(encryption, JSON.stringify(ENCRYPTION));
   const flags = isEncrypted ? [`--encryption-provider-config=${encryption}`] : [];
-  const server = await KubeApiserver.start([etcd.url], directory, flags);
+  const server = await KubeApiserver.start([etcd.url], directory, [
+    ...flags,
+    ...auditFlags(directory),
+  ]);
   stack.defer(() => server.stop());
   writeFileSync(kubeconfig, server.kubeconfig);
   const relay = stack.use(new Relay(etcd, server.kubeconfig));
@@ -117,7 +120,7 @@ async function run(
   const manager = step.kind === "shell" ? step.manager : undefined;
   const actor = step === SETUP ? "setup" : step.kind === "sync" ? "gitops" : "person";
   const notes = `${manager ? ` (as ${manager})` : ""}${isSlow ? " (slow)" : ""}`;
-  const command: Command = { text: step.text + notes, actor, revisions: [] };
+  const command: Command = { text: step.text + notes, user, actor, revisions: [] };
   relay.sessions.set(user, {
     command,
     delayMs: () => (isSlow ? random.intBelow(PAUSE_MS.slowWriteMax) : 0),

@@ -2,7 +2,7 @@
 //
 // Makes one recording. `README.md` lists the programs that it needs.
 
-import { mkdtempDisposableSync } from "node:fs";
+import { existsSync, mkdtempDisposableSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SeededRandom } from "../support/harness/seeded-random.ts";
@@ -27,7 +27,9 @@ const { path: directory } = stack.use(mkdtempDisposableSync(join(tmpdir(), "etcd
 const etcd = await WatchedEtcd.start(directory, stack);
 const commands = await scenario({ etcd, directory, stack, random: new SeededRandom(Number(seed)) });
 for (const { revisions } of commands) revisions.sort((a, b) => a - b);
+const log = join(directory, "audit.log");
 saveRecording(`${name}-${seed}`, {
   writes: etcd.writes,
+  audit: existsSync(log) ? readFileSync(log, "utf8").trim().split("\n") : undefined,
   commands: commands.filter(({ revisions }) => revisions.length > 0),
 });

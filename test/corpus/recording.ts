@@ -20,6 +20,8 @@ export interface RecordedWrite {
 
 export interface Command {
   readonly text: string;
+  /** As which user it has sent its requests. */
+  readonly user?: string;
   /** The setup is not scored. */
   readonly actor: "person" | "gitops" | "setup";
   /** Those that its own requests have written, without the reactions of controllers. */
@@ -30,6 +32,8 @@ export interface Recording {
   /** From the first revision on. */
   readonly writes: readonly RecordedWrite[];
   readonly commands: readonly Command[];
+  /** The lines of the API server's audit log for requests that write. Early recordings have none. */
+  readonly audit?: readonly string[] | undefined;
 }
 
 export function saveRecording(name: string, recording: Recording): void {

@@ -83,6 +83,8 @@ export class Relay {
       manager ? url.replace("fieldManager=helm", `fieldManager=${manager}`) : url,
       {
         ...headers,
+        "impersonate-user": user,
+        "impersonate-group": "system:masters",
         accept: "application/json",
         "accept-encoding": "identity",
         ...(manager && { "user-agent": `${manager}/v1` }),

@@ -106,7 +106,7 @@ function verdictOf(command: Command, lines: readonly Line[]): Verdict {
 }
 
 /** The writes of each revision, with the previous pairs. */
-function writesOf({ writes }: Recording, source: Source): Write[][] {
+export function writesOf({ writes }: Recording, source: Source): Write[][] {
   const present = new Map<string, KeyValue>();
   const last = writes.at(-1)?.revision ?? 0;
   const all = writes.map((write): Write => {

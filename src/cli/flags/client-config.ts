@@ -30,8 +30,8 @@ export const SWITCHES: readonly string[] = [
   "insecure-discovery",
   "insecure-skip-tls-verify",
 ];
-/** Where the cluster's backups are, and the file with their private key. These are no flags of a connection. */
-export const BACKUP_KEYS = ["backups", "identity"] as const;
+/** Where the cluster's backups are, the file with their private key, and its audit logs. These are no flags of a connection. */
+export const BACKUP_KEYS = ["backups", "identity", "audit-log"] as const;
 export const KEYS: readonly string[] = [
   "endpoints",
   ...PATHS,

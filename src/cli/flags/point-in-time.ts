@@ -13,14 +13,17 @@ const HOUR_MS = 3_600_000;
 const ROUNDING_MS = 1000;
 
 /**
- * The point in time that a flag names, in milliseconds since 1970: a local time, one with its zone,
+ * The point in time that a flag names, in milliseconds since 1970: a local time, also without its day, one with its zone,
  * the output of `date`, or how long ago it was.
  * @throws {CommandFailure} for anything else, since other forms mean different days to different people
  */
 export function pointInTime(flag: string, text: string, nowMs = Date.now()): number {
   const ago = agoMs(text);
   if (ago !== undefined) return Math.round(nowMs - ago);
-  const written = dateOutputToRfc3339(text) ?? text;
+  // The list of changes prints no day for today, and marks an estimated time.
+  const listed = text.replace(/^~/, "");
+  const today = /^\d\d:\d\d/.test(listed) ? `${localTime(nowMs).split("T")[0]}T` : "";
+  const written = dateOutputToRfc3339(text) ?? today + listed;
   const [, date, hours = "00", minutes = "00", seconds = "00", fraction = "", zone = ""] =
     TIME.exec(written) ?? [];
   const clock = `${date}T${hours}:${minutes}:${seconds}`;
@@ -31,7 +34,8 @@ export function pointInTime(flag: string, text: string, nowMs = Date.now()): num
     Number.isNaN(unixMs) ||
     !new Date(`${clock}Z`).toISOString().startsWith(clock)
   ) {
-    const forms = "2027-01-31T23:59 (local time), with Z for UTC, or as 10m for ten minutes ago";
+    const forms =
+      "2027-01-31T23:59 (local time) or 23:59 (today), with Z for UTC, or as 10m for ten minutes ago";
     throw badArguments(`--${flag} ${text} is no time; write it as ${forms}`);
   }
   if (

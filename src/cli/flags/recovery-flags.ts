@@ -2,7 +2,7 @@
 
 import type { ArchiveLocation } from "../../recovery/history/archive-choice.ts";
 import { badArguments } from "../failures/exit-code.ts";
-import { boolFlag, type FlagValues, textFlag } from "./flag.ts";
+import { boolFlag, type FlagValues, listFlag, textFlag } from "./flag.ts";
 import { pointInTime, sinceTime } from "./point-in-time.ts";
 
 export const identityFlag = textFlag(
@@ -37,6 +37,11 @@ export const savedArchiveFlags = {
   identity: identityFlag,
   "no-backups": boolFlag("use only the cluster's history, although the context names backups"),
 };
+
+export const auditLogFlag = listFlag(
+  "audit logs of kube-apiserver or etcdx, or their directory, which name users; by default those of the context",
+  [],
+);
 
 /** Like `archiveOf`, for a command with `savedArchiveFlags`, once its session is open. */
 export function savedArchiveOf(values: FlagValues): ArchiveLocation | undefined {

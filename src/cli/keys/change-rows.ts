@@ -3,12 +3,13 @@
 // The tables of `changes` and of its undo.
 
 import { localTime } from "../../base/local-time.ts";
+import { cutToWidth, widthOf } from "../../base/text-width.ts";
 
 /** Longer cells do not widen their column. */
 const COLUMN_MAX = 28;
 
-/** One line for each row. The last cell of a row has any length. */
-export function alignedRows(rows: readonly (readonly string[])[]): string[] {
+/** One line for each row. The last cell of a row has any length, unless the line would exceed `columns`. */
+export function alignedRows(rows: readonly (readonly string[])[], columns = Infinity): string[] {
   const widths: number[] = [];
   for (const row of rows)
     for (const [at, { length }] of row.slice(0, -1).entries())
@@ -17,13 +18,14 @@ export function alignedRows(rows: readonly (readonly string[])[]): string[] {
     const cells = row.map((cell, at) =>
       at < row.length - 1 ? cell.padEnd(widths[at] ?? 0) : cell,
     );
-    return `${cells.join("  ")}\n`;
+    const line = cells.join("  ");
+    return `${columns < Infinity && widthOf(line) > columns ? cutToWidth(line, columns) : line}\n`;
   });
 }
 
-/** With its day, unless that is today. */
+/** With its day, unless that is today. `--since` accepts each form. */
 export function timeText(unixMs: number, isExact: boolean): string {
   if (unixMs === 0) return "-";
   const [day, time] = localTime(unixMs).split("T");
-  return `${isExact ? "" : "~"}${localTime(Date.now()).startsWith(`${day}`) ? time : `${day} ${time}`}`;
+  return `${isExact ? "" : "~"}${localTime(Date.now()).startsWith(`${day}`) ? time : `${day}T${time}`}`;
 }

@@ -115,6 +115,10 @@ export function commandFor(
       .filter(given)
       .map((name) => `--${name}=${values.text(name)}`),
     ...(values.bool("no-backups") && words.includes("undo") ? ["--no-backups"] : []),
+    // Users separate changes, so an ID needs the same logs.
+    ...(words.includes("--change") ? values.list("audit-log") : []).map(
+      (path) => `--audit-log=${path}`,
+    ),
     ...SECURITY_FLAGS.filter(given).map((name) => `--${name}=${values.bool(name)}`),
     ...(given("user") ? [`--user=${user}`] : []),
     ...(given("endpoints") ? [`--endpoints=${query.session.options.endpoints.join()}`] : []),

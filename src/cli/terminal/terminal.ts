@@ -31,6 +31,8 @@ export interface Terminal {
   errorColumns(): number | undefined;
   /** Whether the output is a terminal. */
   outIsTerminal(): boolean;
+  /** The size of the terminal for the output; undefined if there is none, or if it reports none. */
+  outSize?(): { readonly columns: number; readonly rows: number } | undefined;
   /** Whether the input is a terminal. */
   inIsTerminal(): boolean;
 }
@@ -54,6 +56,10 @@ export function processTerminal(): Terminal {
     // Some remote shells give a terminal no size.
     errorColumns: () => (isatty(STDERR) ? process.stderr.columns || COLUMNS_DEFAULT : undefined),
     outIsTerminal: () => isatty(1),
+    outSize: () => {
+      const { columns, rows } = isatty(1) ? process.stdout : { columns: 0, rows: 0 };
+      return columns && rows ? { columns, rows } : undefined;
+    },
     inIsTerminal: () => isatty(0),
   };
 }

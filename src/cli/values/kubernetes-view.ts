@@ -6,19 +6,23 @@ import { binaryString } from "../../base/binary-string.ts";
 import { decodeBytes } from "../../base/byte-text.ts";
 import { isReadable } from "../../base/terminal-text.ts";
 import { decodeKubernetes, isStoredByKubernetes } from "../../kubernetes/decode.ts";
+import { LAST_APPLIED } from "../../kubernetes/manifest.ts";
 import { Omission, objectLines } from "./object-lines.ts";
 
 /** What the user has asked to see. */
 export interface View {
   readonly showsSecrets: boolean;
   readonly showsManagedFields: boolean;
+  /** Whether to fold the copy of the object that `kubectl apply` keeps in it. */
+  readonly foldsLastApplied?: boolean;
 }
 
 /** The text in the place of a part that is not shown. `field` names the part within its value. */
 export type Mask = (field: string, content: unknown) => string;
 
 export const MANAGED_FIELDS = "managedFields";
-export const usualMask: Mask = (field) => (field === MANAGED_FIELDS ? "(folded)" : "(hidden)");
+const FOLDED = "(folded)";
+export const usualMask: Mask = (field) => (field === MANAGED_FIELDS ? FOLDED : "(hidden)");
 
 type Members = Record<string, unknown>;
 
@@ -76,6 +80,7 @@ export function kubernetesLines(
       hide(metadata, OPEN_METADATA, mask);
     }
   }
+  if (view.foldsLastApplied) foldLastApplied(metadata["annotations"]);
   try {
     return objectLines(object);
   } catch (error) {
@@ -83,6 +88,11 @@ export function kubernetesLines(
     // It is nested too deeply for the stack, and is shown as it is stored.
     return isSecret(key, object) && !view.showsSecrets ? [mask("", value)] : undefined;
   }
+}
+
+function foldLastApplied(annotations: unknown): void {
+  if (isMembers(annotations) && typeof annotations[LAST_APPLIED] === "string")
+    annotations[LAST_APPLIED] = new Omission(FOLDED);
 }
 
 /** Hides the values of all fields but the open ones. */

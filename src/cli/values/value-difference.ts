@@ -40,8 +40,9 @@ export interface ValueChange {
 }
 
 /** The lines that a change has added and removed, with some lines around them. */
-export function valueDifference(change: ValueChange, view: View): DifferenceLine[] {
+export function valueDifference(change: ValueChange, wanted: View): DifferenceLine[] {
   const { key, before, after } = change;
+  const view = { ...wanted, foldsLastApplied: !wanted.showsManagedFields };
   const mask = changeMask();
   const isLargeBinary = (value: Uint8Array | undefined): boolean =>
     value !== undefined &&

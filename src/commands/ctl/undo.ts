@@ -4,6 +4,7 @@ import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { encodeText } from "../../base/byte-text.ts";
 import { leaseHex } from "../../base/lease-hex.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { durationMs, openSession, withClient } from "../../cli/connect.ts";
@@ -11,7 +12,7 @@ import { forceFlag } from "../../cli/failures/command-reporter.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, listFlag, textFlag } from "../../cli/flags/flag.ts";
 import { restoreFlags, selectionFlags } from "../../cli/flags/key-flags.ts";
-import { savedArchiveFlags, savedArchiveOf } from "../../cli/flags/recovery-flags.ts";
+import { auditLogFlag, savedArchiveFlags, savedArchiveOf } from "../../cli/flags/recovery-flags.ts";
 import { viewFlags } from "../../cli/flags/view-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { historyOf } from "../../cli/keys/open-history.ts";
@@ -84,6 +85,7 @@ export const undo = command({
     ),
     ...selectionFlags,
     ...savedArchiveFlags,
+    "audit-log": auditLogFlag,
     force: forceFlag,
     yes: boolFlag("with --change or --prefix, write without asking"),
   },
@@ -93,16 +95,9 @@ export const undo = command({
 async function run(call: Call): Promise<number> {
   const { positional, values } = call;
   const [word] = positional;
-  if (values.changed("change") || values.changed("revisions")) {
-    const form = values.changed("change") ? "change" : "revisions";
-    const other = [...FORM_FLAGS["--prefix"], "rev", "revisions"].find(
-      (name) => name !== form && values.changed(name),
-    );
-    if (other !== undefined) throw badArguments(`--${other} cannot be combined with --${form}`);
-    if (positional.length !== Number(values.bool("prefix")))
-      throw badArguments(`--${form} takes an argument only with --prefix, which then needs one`);
-    return (await import("./undo/undo-change.ts")).undoChange(call, word ?? "");
-  }
+  if (values.changed("audit-log") && !values.changed("change"))
+    throw badArguments("--audit-log needs --change");
+  if (values.changed("change") || values.changed("revisions")) return undoWrites(call);
   if (word === undefined || positional.length > 1) {
     throw badArguments(
       "undo command needs one key as its argument, or --change with an ID that etcdx changes lists",
@@ -119,6 +114,19 @@ async function run(call: Call): Promise<number> {
   return undoKey(call, word);
 }
 
+async function undoWrites(call: Call): Promise<number> {
+  const { positional, values } = call;
+  const [word] = positional;
+  const form = values.changed("change") ? "change" : "revisions";
+  const other = [...FORM_FLAGS["--prefix"], "rev", "revisions"].find(
+    (name) => name !== form && values.changed(name),
+  );
+  if (other !== undefined) throw badArguments(`--${other} cannot be combined with --${form}`);
+  if (positional.length !== Number(values.bool("prefix")))
+    throw badArguments(`--${form} takes an argument only with --prefix, which then needs one`);
+  return (await import("./undo/undo-change.ts")).undoChange(call, word ?? "");
+}
+
 async function undoKey(call: Call, word: string): Promise<number> {
   const { values } = call;
   const revision = values.counter("rev");
@@ -132,9 +140,10 @@ async function undoKey(call: Call, word: string): Promise<number> {
   const restored = await withClient(session.options, async (client) => {
     const history = historyOf(call, session, client);
     const now = await history.read(key);
-    const found = await lastVersionBefore(history, now, key, revision).catch((error: unknown) =>
-      fromArchive(error, { call, session, key, now: now.kv, revision }, archive !== undefined),
-    );
+    const wanted = { call, session, key, now: now.kv, revision };
+    const found = await lastVersionBefore(history, now, key, revision)
+      .catch((error: unknown) => fromArchive(error, wanted, archive !== undefined))
+      .catch((error: unknown) => Promise.reject(now.kv ? error : withOtherMeaning(error, word)));
     if (found === undefined && revision !== 0) {
       throw notChanged(
         `the key did not exist at revision ${revision}; \`history\` lists its revisions, and ` +
@@ -176,6 +185,15 @@ async function fromArchive(error: unknown, wanted: WantedVersion, hasArchive: bo
   const text = error instanceof NotInHistory ? error.message : rpcErrors.compacted.message;
   if (!hasArchive) throw new CommandFailure(ExitCode.error, `${text}; --from reads an archive`);
   return (await import("./undo/archived-version.ts")).archivedVersion(wanted);
+}
+
+/** A word that is no key may be the ID of a change, or an object as kubectl names it. */
+function withOtherMeaning(error: unknown, word: string): unknown {
+  if (!(error instanceof CommandFailure || error instanceof OperatingError)) return error;
+  const hint = /^\d+(-\d+)?$/.test(word)
+    ? `To revert the change with that ID: etcdx undo --change ${word}`
+    : /^[\w.-]+\/[\w.:-]+$/.test(word) && `To find the changes of an object: etcdx changes ${word}`;
+  return hint ? new CommandFailure(ExitCode.error, `${error.message}\n${hint}`) : error;
 }
 
 function sentence(key: string, restored: KeyValue | undefined, isDryRun: boolean): string {

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { createReadStream, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { pipeline, Readable } from "node:stream";
-import { createGunzip } from "node:zlib";
-import { errorCode, systemErrorText } from "../../base/system-error.ts";
-import { encodingOf } from "../../base/text-encoding.ts";
+import { systemErrorText } from "../../base/system-error.ts";
 import {
   type AuditRecord,
   lastNumberName,
@@ -13,12 +10,10 @@ import {
   rotatedNumber,
   rotatedNumbers,
 } from "../../core/audit/index.ts";
+import { AuditFileError, linesOf } from "./lines.ts";
 
-/** No record is nearly as long; the rest of a longer line is not kept. */
+/** No record is nearly as long. */
 const LINE_LENGTH_MAX = 1024 * 1024;
-
-/** A file cannot be searched. */
-export class AuditFileError extends Error {}
 
 export interface Reading {
   /** Sees each member's records in their order. */
@@ -61,39 +56,6 @@ function seriesOf(paths: readonly string[]): string[][] {
   });
 }
 
-/** The bytes of a file, decompressed if they are gzip. */
-async function* bytesOf(path: string): AsyncGenerator<Buffer> {
-  const chunks: AsyncIterableIterator<Buffer> = createReadStream(path)[Symbol.asyncIterator]();
-  const { done, value: first } = await chunks.next();
-  if (done === true) return;
-  const all = (async function* () {
-    yield first;
-    yield* chunks;
-  })();
-  const isGzip = first[0] === 0x1f && first[1] === 0x8b;
-  // An error also ends the last stream, whose reader gets it.
-  yield* isGzip ? pipeline(Readable.from(all), createGunzip(), () => {}) : all;
-}
-
-async function* linesOf(path: string, { reportLack }: Reading): AsyncGenerator<readonly string[]> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined;
-  let rest = "";
-  try {
-    for await (const chunk of bytesOf(path)) {
-      decoder ??= new TextDecoder(encodingOf(chunk));
-      const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
-      rest = (lines.pop() ?? "").slice(0, LINE_LENGTH_MAX);
-      yield lines;
-    }
-  } catch (error) {
-    if (errorCode(error) !== "Z_BUF_ERROR") {
-      throw new AuditFileError(`cannot read ${path}: ${systemErrorText(error)}`);
-    }
-    reportLack(`${path} is an incomplete gzip file; its end is missing`);
-  }
-  yield [rest];
-}
-
 /** Reports what is missing before a file's first record, or before a last file that has none. */
 function checkStart(
   path: string,
@@ -130,7 +92,7 @@ async function* matchesOf(
   for (const path of series) {
     let [number, records, skipped, firstSkipped] = [0, 0, 0, 0];
     let isForeign = false;
-    for await (const lines of linesOf(path, reading)) {
+    for await (const lines of linesOf(path, LINE_LENGTH_MAX, reading.reportLack)) {
       for (const whole of lines) {
         number++;
         // This also removes CR, and the byte order marks of concatenated files.

@@ -8,7 +8,7 @@ import { type AuditRecord, escapeInvisible, type Keys, overlap } from "../../cor
 import { readRecords } from "./read-records.ts";
 
 export { OPERATIONS, RESULTS } from "../../core/audit/index.ts";
-export { AuditFileError } from "./read-records.ts";
+export { AuditFileError } from "./lines.ts";
 
 /** A record must match all that is defined. */
 export interface AuditFilter {

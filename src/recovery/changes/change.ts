@@ -2,8 +2,10 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { isGitOps } from "../../kubernetes/gitops.ts";
+import type { Highlight } from "../../kubernetes/highlights.ts";
 import { HELM_RELEASE } from "../../kubernetes/object-key.ts";
 import type { KeyEffect } from "../undo/step.ts";
+import type { Requester } from "./audit-index.ts";
 import type { Moment } from "./clock.ts";
 
 /** The authors that are tools which people run, or are unknown. They may edit an object that a controller owns. */
@@ -18,6 +20,8 @@ export function isOfPerson(author: string): boolean {
 export interface ChangeEffect extends KeyEffect {
   /** Of an object, such as `Deployment`; empty for another key. */
   readonly kind: string;
+  /** Undefined if the object is encrypted, and for another key. */
+  readonly apiVersion: string | undefined;
   readonly label: string;
   readonly isCascade: boolean;
   /** The key whose delete has begun the cascade, or else its own. */
@@ -32,6 +36,9 @@ export interface ChangeEffect extends KeyEffect {
   exists: boolean;
   isReplaced: boolean;
   fields: readonly string[];
+  highlights: readonly Highlight[];
+  /** The states that the change has given a record of Helm, such as `pending-upgrade` and `deployed`. */
+  helmStates: readonly string[];
   /** Only if the change keeps its values. */
   readonly before: KeyValue | undefined;
   after: KeyValue | undefined;
@@ -47,6 +54,10 @@ export class Change {
   author: string;
   /** The field manager of a run of Helm, once a write has shown it. */
   program: string | undefined;
+  /** Who has asked for its writes, if an audit log shows that for one of them. */
+  requester: Requester | undefined;
+  /** Whether an audit log shows that for all of them. */
+  isFullyNamed = true;
   /** 0 if it is not known. */
   readonly unixMs: number;
   /** Of its last write. */
@@ -80,9 +91,29 @@ export class Change {
     return changeIdOf(this);
   }
 
-  /** The author that a list shows. */
+  /** The program that a list shows. An audit log also knows that of a delete. */
+  get tool(): string {
+    const agent = this.author.startsWith("(") ? this.requester?.agent : undefined;
+    return agent || (this.program ?? this.author);
+  }
+
+  /** Such as `kubectl`, or with an audit log `alice, kubectl`. */
   get by(): string {
-    return this.program ?? this.author;
+    const user = this.requester?.user.replace(/^system:serviceaccount:/, "");
+    if (user === undefined) return this.tool;
+    return [this.isFullyNamed ? user : `${user} (in part)`, this.tool].filter(Boolean).join(", ");
+  }
+
+  /** Whether an audit log shows that another user has made this write or change. */
+  isOfOtherUser({ requester }: { readonly requester?: Requester | undefined }): boolean {
+    const own = this.requester?.user;
+    return own !== undefined && requester !== undefined && requester.user !== own;
+  }
+
+  /** Takes one of its own writes. */
+  name({ requester }: { readonly requester?: Requester | undefined }): void {
+    this.requester ??= requester;
+    this.isFullyNamed &&= requester !== undefined;
   }
 }
 

@@ -21,6 +21,8 @@ export interface ChangesQuery {
   readonly until: Target;
   /** Whether routine writes and the changes of programs are listed too. */
   readonly listsAll: boolean;
+  /** Whether the changes of programs are, without routine writes. */
+  readonly listsPrograms?: boolean;
   readonly isWanted: (change: Change) => boolean;
 }
 
@@ -42,12 +44,12 @@ export async function listChanges(stream: WriteStream, query: ChangesQuery): Pro
   const { lines: all, ...counts } = await readLines(stream, query);
   const programs = new Map<string, number>();
   const changes = all.filter((line): line is Change => "effects" in line && !line.isRoutine);
-  const byProgram = programsAmong(query.listsAll ? [] : changes);
+  const byProgram = programsAmong(query.listsAll || query.listsPrograms ? [] : changes);
   const hidden = new Set(byProgram.flatMap((own) => own.slice(0, -1)));
   const lines = all.filter((line) => {
     if ("text" in line) return true;
     if (!query.isWanted(line)) return false;
-    if (hidden.has(line)) programs.set(line.by, (programs.get(line.by) ?? 0) + 1);
+    if (hidden.has(line)) programs.set(line.tool, (programs.get(line.tool) ?? 0) + 1);
     else if (query.listsAll || line.effects.values().some(verbOf)) return true;
     else counts.routine += line.writes;
     return false;
@@ -82,6 +84,7 @@ async function readLines(stream: WriteStream, query: ChangesQuery) {
   });
   const { firstRevision, hasPoint } = await stream(since, {
     add: (writes) => grouper.add(writes),
+    nameBy: (requesters) => grouper.nameBy(requesters),
     interrupt: (about) => {
       grouper.interrupt();
       lines.push(about);

@@ -25,6 +25,7 @@ export function neighboursOf(change: Change, listed: readonly Change[]): Change[
   const others = listed.filter(
     (other) =>
       other !== change &&
+      !change.isOfOtherUser(other) &&
       other.isOfKubernetes === change.isOfKubernetes &&
       (change.isOfKubernetes || topFolderOf(other) === topFolderOf(change)) &&
       other.effects.values().some(verbOf),

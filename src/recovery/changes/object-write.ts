@@ -4,9 +4,11 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { exactJson } from "../../base/exact-json.ts";
+import { addressOf, kindOf } from "../../kubernetes/kinds.ts";
 import { HELM_RELEASE, locate, type ObjectPlace } from "../../kubernetes/object-key.ts";
 import { differingFields } from "../../kubernetes/revert-fields.ts";
 import { isOpaqueObject, type Manager, StoredObject } from "../../kubernetes/stored-object.ts";
+import type { Requester } from "./audit-index.ts";
 
 /** A write of one key. */
 export interface Write {
@@ -18,6 +20,8 @@ export interface Write {
   readonly after: KeyValue | undefined;
   /** 0 if it is not known. */
   readonly timeMs: number;
+  /** The grouping adds this, from audit logs. */
+  readonly requester?: Requester | undefined;
 }
 
 /** A delete leaves no record of its author, and nor does an edit that only removes fields. */
@@ -33,6 +37,8 @@ const CREATION_MS_MAX = 60_000;
 export interface ObjectWrite extends Write {
   /** Undefined if the value is encrypted. For a delete, it is the deleted object. */
   readonly object: StoredObject | undefined;
+  /** The version before an edit, if it can be decoded. */
+  readonly old: StoredObject | undefined;
   readonly kind: string;
   readonly label: string;
   readonly namespace: string;
@@ -82,7 +88,8 @@ export function objectWrite(write: Write, nowMs: number): ObjectWrite | undefine
   return {
     ...write,
     object,
-    kind: object?.kind ?? place.type,
+    old,
+    kind: object?.kind ?? encryptedKind(name) ?? place.type,
     label: place.name,
     namespace: place.namespace,
     action,
@@ -95,6 +102,11 @@ export function objectWrite(write: Write, nowMs: number): ObjectWrite | undefine
     isHook: object?.metadata.annotations?.["helm.sh/hook"] !== undefined,
     isRemoval: author === UNKNOWN && recordedSize(now) < recordedSize(old),
   };
+}
+
+function encryptedKind(name: string): string | undefined {
+  const address = addressOf(name);
+  return address && kindOf(address);
 }
 
 function versionsOf({ name, before, after }: Write): Versions {

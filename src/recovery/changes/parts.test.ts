@@ -220,6 +220,9 @@ test.each([
   const text = `{"apiVersion":"a.io/v1","kind":"Foo","metadata":{"uid":"u"${metadata}},${more}}`;
   for (const each of [text, text.replace("0", "1")])
     store.write({ "/registry/a.io/foos/shop/f": Buffer.from(each) });
-  expect(linesOf(store)).toEqual(["(unknown) created foos f", "(unknown) changed foos f"]);
+  expect(linesOf(store)).toEqual([
+    "(unknown) created foos.a.io f",
+    "(unknown) changed foos.a.io f",
+  ]);
   expect(store.plan().map(({ before }) => `${before?.value}`)).toEqual([text]);
 });

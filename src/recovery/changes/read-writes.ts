@@ -26,11 +26,15 @@ import { compactedMeanwhile } from "../history/past.ts";
 import { isOfCluster } from "../read/choose-timeline.ts";
 import type { KeyEvent } from "../read/key-event.ts";
 import type { Target } from "../read/target.ts";
+import type { AuditIndex } from "./audit-index.ts";
 import type { Write } from "./object-write.ts";
+import { Requesters } from "./requesters.ts";
 
 export interface WriteSources extends Omit<HistorySources, "cluster"> {
   /** Undefined to read only the archive. */
   readonly cluster: LiveCluster | undefined;
+  /** Names the users of writes. */
+  readonly audit?: AuditIndex | undefined;
   /** Receives each gap, and the last revision before it, instead of the reporter. */
   readonly onGap?: (text: string, revision: number) => void;
 }
@@ -39,6 +43,8 @@ export interface WriteSink {
   /** Receives all writes of one revision. */
   add(writes: readonly Write[]): void;
   interrupt(about: Break): void;
+  /** Precedes the writes, if there are audit logs. */
+  nameBy?(requesters: Requesters): void;
 }
 
 export type Start = Exclude<Target, { kind: "latest" }>;
@@ -61,7 +67,8 @@ export function writesIn(sources: WriteSources, range: KeyRange): WriteStream {
       point.kind === "time"
         ? { ...point, unixMs: point.unixMs - MARGIN.ms }
         : { ...point, revision: Math.max(point.revision - MARGIN.revisions, 1) };
-    const { cluster, listed } = sources;
+    const { cluster, listed, audit } = sources;
+    if (audit !== undefined) sink.nameBy?.(new Requesters(audit));
     const reading = { ...sources, range, point, since, sink };
     if (cluster !== undefined) return fromBoth({ ...reading, cluster });
     const replay = listed && replayOf(reading, listed, undefined);

@@ -5,7 +5,7 @@ import type { Change, Revisions } from "../changes/change.ts";
 import { spansOf } from "../changes/change.ts";
 import { changeOfRevisions, findChanges } from "../changes/find-change.ts";
 import { isCertain, type Part, partsAround, revisionsOf } from "../changes/parts.ts";
-import { writesIn } from "../changes/read-writes.ts";
+import { type WriteSources, writesIn } from "../changes/read-writes.ts";
 import type { HistorySources } from "../history/joined-history.ts";
 import { timelineOfCluster } from "../read/choose-timeline.ts";
 import { conflict } from "../undo/conflict.ts";
@@ -18,7 +18,7 @@ import { checkPlan, type UndoPlan } from "./check-plan.ts";
 import { type PlanRules, planKeys, presentVersion } from "./plan-keys.ts";
 
 export interface ChangeUndo extends LeaseRules {
-  readonly sources: HistorySources;
+  readonly sources: HistorySources & Pick<WriteSources, "audit">;
   /** The command that reverts all writes of one key after a revision. */
   readonly revertKeyCommand: (name: string, revision: number) => string;
   /** The keys whose history is read. */

@@ -3,19 +3,25 @@
 import { bytesOf } from "../../base/binary-string.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
+import { objectName } from "../../kubernetes/kinds.ts";
 import { definitionKey, locate } from "../../kubernetes/object-key.ts";
-import type { StoredObject } from "../../kubernetes/stored-object.ts";
+import { StoredObject } from "../../kubernetes/stored-object.ts";
 import type { Step } from "./step.ts";
 
-/** A key, given as a binary string, for a message. */
-export const shown = (name: string): string => escapeForTerminal(bytesOf(name));
+/** A key, given as a binary string, for a message. An object is named as the list of changes names it. */
+export const shown = (name: string): string => escapeForTerminal(bytesOf(objectName(name)));
+
+/** The key of a step, or the name of its object, as a binary string. */
+export function subjectOf({ name, now, before }: Step): string {
+  return objectName(name, now ?? StoredObject.of(name, before?.value));
+}
 
 /**
  * Turns a step into one that leaves its key alone.
  * @param remedy the command that resolves it, if that is too long for the plan
  */
 export function conflict(step: Step, reason: string, remedy?: string): Step {
-  const omission = `${shown(step.name)} is left as it is: ${reason}${remedy ? `; ${remedy}` : ""}`;
+  const omission = `${escapeForTerminal(bytesOf(subjectOf(step)))} is left as it is: ${reason}${remedy ? `; ${remedy}` : ""}`;
   return { ...step, action: "conflict", reason, omission };
 }
 

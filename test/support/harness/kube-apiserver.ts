@@ -38,6 +38,24 @@ export function hasKubeApiserver(): boolean {
   return spawnSync("kube-apiserver", ["--version"]).status === 0;
 }
 
+/** The flags for an audit log of all writes at the level that most clusters use, in `DIRECTORY/audit.log`. */
+export function auditFlags(directory: string): string[] {
+  const policy = {
+    apiVersion: "audit.k8s.io/v1",
+    kind: "Policy",
+    omitStages: ["RequestReceived"],
+    rules: [
+      { level: "None", resources: [{ group: "coordination.k8s.io" }, { resources: ["events"] }] },
+      { level: "Metadata", verbs: ["create", "update", "patch", "delete", "deletecollection"] },
+    ],
+  };
+  writeFileSync(join(directory, "audit-policy"), JSON.stringify(policy));
+  return [
+    `--audit-policy-file=${join(directory, "audit-policy")}`,
+    `--audit-log-path=${join(directory, "audit.log")}`,
+  ];
+}
+
 /** The API server of Kubernetes, from the path, with these etcd members as its storage. */
 export class KubeApiserver {
   readonly #child: ChildProcess;

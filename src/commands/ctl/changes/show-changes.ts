@@ -10,38 +10,57 @@ import type { Call } from "../../../cli/command.ts";
 import { openSession, type Session } from "../../../cli/connect.ts";
 import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { periodEnd, periodStart } from "../../../cli/flags/recovery-flags.ts";
+import { auditIndex } from "../../../cli/keys/audit-logs.ts";
 import { alignedRows, timeText } from "../../../cli/keys/change-rows.ts";
 import { archivedWrites, readableRange, withWrites } from "../../../cli/keys/open-writes.ts";
 import { Records } from "../../../cli/keys/records.ts";
 import { commandFor } from "../../../cli/keys/undo-query.ts";
 import { differenceText } from "../../../cli/values/difference-text.ts";
+import { objectName } from "../../../kubernetes/kinds.ts";
 import { type Change, parseChangeId, verbOf } from "../../../recovery/changes/change.ts";
+import { type ChangeFilter, isSelected } from "../../../recovery/changes/filter.ts";
 import { findChanges } from "../../../recovery/changes/find-change.ts";
 import { type ChangeList, listChanges } from "../../../recovery/changes/list-changes.ts";
 import { type WriteSources, writesIn } from "../../../recovery/changes/read-writes.ts";
 import { whatOf, whereOf } from "../../../recovery/changes/summary.ts";
 
-const FILTERS = ["since", "until", "namespace", "by", "all", "limit"];
+const FILTERS = ["since", "until", "namespace", "kind", "by", "all", "limit"];
 const TITLES = ["CHANGE", "TIME", "BY", "WHERE", "WHAT"];
+/** The rows of a window that the titles, the notes below the list and the prompt need. */
+const OTHER_ROWS = 8;
 
 /** `changes`: the changes of a period, newest first, or the objects and differences of one. */
 export async function showChanges(call: Call): Promise<number> {
   const { values, positional } = call;
   const [word, stray] = positional;
   const id = word === undefined ? undefined : parseChangeId(word);
-  if (stray !== undefined || (word !== undefined && id === undefined))
-    throw badArguments("changes takes at most one ID, such as 5120-5127; --prefix takes a prefix");
+  if (stray !== undefined || word === "")
+    throw badArguments(
+      "changes takes one ID such as 5120-5127, one object such as deployment/web, or one key",
+    );
+  if (id === undefined && values.bool("before"))
+    throw badArguments("--before needs the ID of a change, such as 5120-5127");
   const filter = FILTERS.find((name) => id !== undefined && values.changed(name));
   if (filter !== undefined) throw badArguments(`--${filter} cannot be combined with an ID`);
   const session = await openSession(call, {
     ignoresCurrentContext: values.bool("archive-only") && values.changed("from"),
   });
   const records = await Records.open(call, session.format);
-  const show = async (sources: WriteSources): Promise<void> => {
-    const range = await readableRange(sources, values.text("prefix"));
-    if (id === undefined) await showList(call, session, records, sources, range);
-    else
-      showOne(call, session, records, (await findChanges(writesIn(sources, range), [id])).named[0]);
+  const show = async (given: WriteSources): Promise<void> => {
+    const since = periodStart(values.text("since"));
+    const audit = await auditIndex(
+      call,
+      id === undefined && since.kind === "time" ? since.unixMs : 0,
+    );
+    const sources = { ...given, audit };
+    // A user who may read only some keys can still ask for one of them.
+    const key = id === undefined && word?.startsWith("/") ? word : "";
+    const range = await readableRange(sources, values.text("prefix") || key);
+    if (id === undefined) return showList(call, session, records, sources, range);
+    const [change] = (await findChanges(writesIn(sources, range), [id])).named;
+    if (values.bool("before"))
+      (await import("./print-before.ts")).printBefore(call, session, change);
+    else showOne(call, session, records, change);
   };
   try {
     await (values.bool("archive-only")
@@ -64,23 +83,15 @@ async function showList(
   const since = periodStart(values.text("since"));
   if (since.kind === "revision") await requireReached(sources, range, since.revision);
   const until = periodEnd(values.text("until"), since, "since") ?? { kind: "latest" };
-  const listsAll = values.bool("all") || values.changed("by");
-  const isWanted = filterOf(call);
-  const list = await listChanges(writesIn(sources, range), { since, until, listsAll, isWanted });
-  const limit = values.counter("limit") || Infinity;
-  const lines = list.lines.slice(0, limit);
-  const rows = lines.map((line) =>
-    "text" in line ? ["--", timeText(line.unixMs, true), line.text] : cellsOf(line),
-  );
-  const [titles = "", ...texts] = alignedRows([TITLES, ...rows]);
-  records.tell([lines.length > 0 ? titles : "No changes.\n"]);
-  for (const [at, line] of lines.entries())
-    records.write(
-      () => ("text" in line ? { break: line.text, time: isoTime(line.unixMs) } : membersOf(line)),
-      () => [texts[at] ?? ""],
-    );
-  records.tell([hiddenText(list, list.lines.length - lines.length)]);
-  if (lines.length > 0) records.tell([`To revert: ${undoCommand(call, session, "CHANGE")}\n`]);
+  const filter = filterOf(call);
+  const list = await listChanges(writesIn(sources, range), {
+    since,
+    until,
+    listsAll: values.bool("all"),
+    listsPrograms: filter.authors.length > 0 || filter.subject !== "",
+    isWanted: (change) => isSelected(change, filter),
+  });
+  printList(call, session, records, list);
   if (list.beginsAfter === undefined) return;
   const begin = `the history begins after revision ${list.beginsAfter}; ${sources.listed ? "--no-backups reads only the cluster, which may have more" : "--from reads an archive"}`;
   if (values.changed("since")) reporter.reportIncomplete(begin);
@@ -98,16 +109,43 @@ async function requireReached({ listed, cluster }: WriteSources, { key }: KeyRan
   await cluster.history.requireReached(key, since);
 }
 
-function filterOf({ values }: Call): (change: Change) => boolean {
-  const [namespaces, authors] = [values.list("namespace"), values.list("by")];
-  const prefix = binaryString(encodeText(values.text("prefix")));
-  const keepsRoutine = values.bool("all");
-  return ({ places, by, effects, isOfKubernetes, isRoutine }) =>
-    (keepsRoutine || !isRoutine) &&
-    (namespaces.length === 0 || (isOfKubernetes && namespaces.some((name) => places.has(name)))) &&
-    (authors.length === 0 ||
-      authors.some((name) => by.replace(/^\(/, "").startsWith(name.replace(/^\(/, "")))) &&
-    (prefix === "" || [...effects.keys()].some((name) => name.startsWith(prefix)));
+function filterOf({ values, positional: [subject = ""] }: Call): ChangeFilter {
+  const binary = (text: string): string => binaryString(encodeText(text));
+  return {
+    subject: binary(subject),
+    kinds: values.list("kind"),
+    namespaces: values.list("namespace"),
+    authors: values.list("by"),
+    prefix: binary(values.text("prefix")),
+  };
+}
+
+/** On a terminal, the newest rows stay in view: the list is as long as the window, or ends with them. */
+function printList(call: Call, session: Session, records: Records, list: ChangeList): void {
+  const { values, terminal, positional } = call;
+  const size = records.isText ? terminal.outSize?.() : undefined;
+  const fitting = Math.max((size?.rows ?? Infinity) - OTHER_ROWS, 1);
+  const limit = values.counter("limit") || Infinity;
+  const lines = list.lines.slice(0, values.changed("limit") ? limit : Math.min(limit, fitting));
+  if (lines.length > fitting) lines.reverse();
+  const rows = lines.map((line) =>
+    "text" in line ? ["--", timeText(line.unixMs, true), line.text] : cellsOf(line),
+  );
+  const [titles = "", ...texts] = alignedRows([TITLES, ...rows], size?.columns);
+  const none = `No changes${positional.map((word) => ` of ${printable(word)}`).join("")}.
+`;
+  records.tell([lines.length > 0 ? titles : none]);
+  for (const [at, line] of lines.entries())
+    records.write(
+      () => ("text" in line ? { break: line.text, time: isoTime(line.unixMs) } : membersOf(line)),
+      () => [texts[at] ?? ""],
+    );
+  records.tell([hiddenText(list, list.lines.length - lines.length)]);
+  if (lines.length > 0)
+    records.tell([
+      `To revert: ${undoCommand(call, session, "CHANGE")}
+`,
+    ]);
 }
 
 function hiddenText({ routine, programs, dropped }: ChangeList, older: number): string {
@@ -136,7 +174,7 @@ function showOne(call: Call, session: Session, records: Records, change: Change)
       () => ({ change: change.id, key, action, by_controller: isCascade, fields }),
       () => [
         action.padEnd(9),
-        key,
+        bytesOf(effect.kind === "" ? name : objectName(name, effect)),
         isCascade ? " (by a controller)\n" : "\n",
         isCascade ? "" : differenceText(call, { key, before: before?.value, after: after?.value }),
       ],
@@ -163,12 +201,14 @@ function cellsOf(change: Change): string[] {
 }
 
 function membersOf(change: Change) {
-  const { id, first, last, unixMs, isTimeExact, by, effects } = change;
+  const { id, first, last, unixMs, isTimeExact, tool, requester, isFullyNamed, effects } = change;
   return {
     change: id,
     time: isoTime(unixMs),
     time_is_estimated: unixMs > 0 && !isTimeExact ? true : undefined,
-    by: by || undefined,
+    by: tool || undefined,
+    user: requester?.user,
+    user_is_partial: requester && !isFullyNamed ? true : undefined,
     where: whereOf(change),
     what: whatOf(change),
     first_revision: first,

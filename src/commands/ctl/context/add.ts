@@ -55,6 +55,9 @@ export const contextAdd = command({
       "backup directory or s3:// URL of this cluster, which changes and undo then read",
     ),
     identity: textFlag("with --backups, the file with the private key of age that decrypts them"),
+    "audit-log": textFlag(
+      "audit log of this cluster, or a directory of them, which changes then reads",
+    ),
     "store-password": boolFlag("save the password as plain text; otherwise each command asks"),
     replace: boolFlag("replace a context of this name"),
     check: boolFlag("test the connection first", { value: true }),

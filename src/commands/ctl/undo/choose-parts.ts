@@ -15,7 +15,7 @@ const TITLES = ["PART", "CHANGE", "TIME", "BY", "WHERE", "WHAT"];
 const COMMANDS_MAX = 40;
 
 const describe = ({ change, effects }: Part): string =>
-  printable(whatOf({ effects, isOfKubernetes: change.isOfKubernetes }));
+  printable(whatOf({ effects, isOfKubernetes: change.isOfKubernetes, author: change.author }));
 
 export function partsTable(parts: readonly Part[], chosen: ReadonlySet<Part>): string {
   const rows = parts.map((part, at) => {

@@ -15,6 +15,7 @@ import { catchStopSignals } from "../../../cli/terminal/stop-signals.ts";
 import { differenceText, showsDifferences } from "../../../cli/values/difference-text.ts";
 import { revisionsText } from "../../../recovery/changes/change.ts";
 import { applyUndo, type UndoPlan } from "../../../recovery/revert/index.ts";
+import { subjectOf } from "../../../recovery/undo/conflict.ts";
 import { isWrite, keepsMistake, LOCK, type Step } from "../../../recovery/undo/step.ts";
 import { type Cluster, callOptions } from "../../../recovery/undo/undo-request.ts";
 import { LEASE_DENIED, type Written } from "../../../recovery/undo/write-plan.ts";
@@ -42,8 +43,13 @@ export function totals(
   return [...sums, ...conflicts].join(", ");
 }
 
-function lineOf({ name, action, reason }: Step) {
-  return [`${action} `.padEnd(8), bytesOf(name), reason === undefined ? "\n" : ` (${reason})\n`];
+function lineOf(step: Step) {
+  const { action, reason } = step;
+  return [
+    `${action} `.padEnd(8),
+    bytesOf(subjectOf(step)),
+    reason === undefined ? "\n" : ` (${reason})\n`,
+  ];
 }
 
 /** @param summary the lines that end the preview */

@@ -8,6 +8,7 @@ import type { Call } from "../../../cli/command.ts";
 import { openSession } from "../../../cli/connect.ts";
 import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { selectionOf } from "../../../cli/flags/selection-flags.ts";
+import { auditIndex } from "../../../cli/keys/audit-logs.ts";
 import { readableRange, withWrites } from "../../../cli/keys/open-writes.ts";
 import { Records } from "../../../cli/keys/records.ts";
 import {
@@ -64,7 +65,7 @@ export async function undoChange(call: Call, prefix: string): Promise<number> {
   const records = await Records.open(call, session.format);
   await withWrites(call, session, async (sources) => {
     const undo: ChangeUndo = {
-      sources,
+      sources: { ...sources, audit: values.changed("change") ? await auditIndex(call) : undefined },
       range: await readableRange(sources, prefix),
       isSelected: (name) => name.startsWith(start) && selection.has(name),
       ...leaseRules(call),
