@@ -4,6 +4,7 @@
 // value has the prefix `k8s\0` and a message with the type and the encoded object; custom resources
 // are JSON or CBOR. Unknown fields are shown under their numbers.
 
+import { hash } from "node:crypto";
 import { decode as decodeCbor } from "cborg";
 import { decodeBytes } from "../base/byte-text.ts";
 import { equalBytes } from "../base/bytes.ts";
@@ -110,6 +111,12 @@ export function differsOnlyInStatus(one: Uint8Array, other: Uint8Array): boolean
   const [ones, others] = [one, other].map((value) => attempt(() => fieldsOutsideStatus(value)));
   if (ones === undefined || ones.length !== others?.length) return false;
   return ones.every((bytes, at) => equalBytes(bytes, others[at] as Uint8Array));
+}
+
+/** Equal for two versions if `differsOnlyInStatus` holds for them; undefined if it holds for no other. */
+export function hashOutsideStatus(value: Uint8Array): string | undefined {
+  const fields = attempt(() => fieldsOutsideStatus(value));
+  return fields && `${fields.length} ${hash("sha256", Buffer.concat(fields), "base64")}`;
 }
 
 function fieldsOutsideStatus(value: Uint8Array): Uint8Array[] | undefined {

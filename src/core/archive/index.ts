@@ -36,6 +36,13 @@ export {
   withWindows,
 } from "./chains.ts";
 export {
+  type ChangeDigest,
+  decodeChangeDigest,
+  encodeNote,
+  type Note,
+  withChangeDigest,
+} from "./change-digest.ts";
+export {
   conflictAmong,
   contradicts,
   endOf,
@@ -65,6 +72,7 @@ export {
 export {
   asApplied,
   decodeSegment,
+  decodeSegmentHead,
   encodeSegment,
   fingerprintOf,
   requestIdOf,

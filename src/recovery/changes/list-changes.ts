@@ -84,6 +84,7 @@ async function readLines(stream: WriteStream, query: ChangesQuery) {
   });
   const { firstRevision, hasPoint } = await stream(since, {
     add: (writes) => grouper.add(writes),
+    routine: grouper.routine,
     nameBy: (requesters) => grouper.nameBy(requesters),
     interrupt: (about) => {
       grouper.interrupt();

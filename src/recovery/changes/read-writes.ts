@@ -7,13 +7,15 @@
 //   cluster   2 ... 40                        91 ... 95
 //   archive            41 ... 90
 
+import { isDeepStrictEqual } from "node:util";
 import { binaryString } from "../../base/binary-string.ts";
-import type { KeyRange } from "../../base/key-range.ts";
+import { type KeyRange, prefixRange } from "../../base/key-range.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { ROUTINE_KEYS } from "../../kubernetes/object-key.ts";
-import { ancestryOf, type Break } from "../history/ancestry.ts";
+import { ancestryOf, type Break, type Period } from "../history/ancestry.ts";
 import type { ArchiveReader } from "../history/archive.ts";
-import { isAfter, type ListedArchive } from "../history/archive-choice.ts";
+import { isAfter, type ListedArchive, sourceOf } from "../history/archive-choice.ts";
+import type { Digested, DigestSink } from "../history/archive-digests.ts";
 import { ArchivedVersions } from "../history/archived-versions.ts";
 import {
   catalogOf,
@@ -23,6 +25,7 @@ import {
   readHistory,
 } from "../history/joined-history.ts";
 import { compactedMeanwhile } from "../history/past.ts";
+import { hasRevision } from "../history/same-history.ts";
 import { isOfCluster } from "../read/choose-timeline.ts";
 import type { KeyEvent } from "../read/key-event.ts";
 import type { Target } from "../read/target.ts";
@@ -35,6 +38,8 @@ export interface WriteSources extends Omit<HistorySources, "cluster"> {
   readonly cluster: LiveCluster | undefined;
   /** Names the users of writes. */
   readonly audit?: AuditIndex | undefined;
+  /** Whether change digests may replace a replay. An undo needs the keys that only a replay can compare. */
+  readonly usesDigests?: boolean;
   /** Receives each gap, and the last revision before it, instead of the reporter. */
   readonly onGap?: (text: string, revision: number) => void;
 }
@@ -43,6 +48,8 @@ export interface WriteSink {
   /** Receives all writes of one revision. */
   add(writes: readonly Write[]): void;
   interrupt(about: Break): void;
+  /** Undefined if it needs the values of all writes. */
+  readonly routine?: Omit<DigestSink, "add"> | undefined;
   /** Precedes the writes, if there are audit logs. */
   nameBy?(requesters: Requesters): void;
 }
@@ -72,7 +79,7 @@ export function writesIn(sources: WriteSources, range: KeyRange): WriteStream {
     const reading = { ...sources, range, point, since, sink };
     if (cluster !== undefined) return fromBoth({ ...reading, cluster });
     const replay = listed && replayOf(reading, listed, undefined);
-    const firstRevision = replay ? await sources.withArchive(replay) : 0;
+    const firstRevision = replay ? (await sources.withArchive(replay)).first : 0;
     return { firstRevision, hasPoint: hasBackupBefore(listed, point) };
   };
 }
@@ -97,20 +104,20 @@ async function fromBoth(reading: LiveReading) {
     range,
     needsCompacted: (_, { oldest }) => point.kind === "time" || point.revision <= oldest,
     begin: async (extent) => {
-      const { listed, clusterId, oldest } = extent;
+      const { listed, oldest } = extent;
       hasBackup = hasBackupBefore(listed, point);
       early = listed && (await beforeArchive(reading, listed, extent));
-      const replay = listed && replayOf(reading, listed, clusterId);
+      const replay = listed && replayOf(reading, listed, extent);
       if (replay === undefined) {
         firstRevision = await ownStart(oldest);
         return firstRevision;
       }
       isArchived = early === undefined;
       return async (archive) => {
-        const first = await replay(archive);
+        const { first, isContinued } = await replay(archive);
         firstRevision = early?.first ?? first;
         // A change can span all keys, and comparing those would read the whole store.
-        return { range: { key: range.key }, lastRevision: Infinity };
+        return { range: { key: range.key }, lastRevision: Infinity, isContinued };
       };
     },
     resume: async ({ revision }, gap) => {
@@ -178,28 +185,85 @@ async function liveStart({ times }: LiveCluster, since: Start): Promise<number> 
 }
 
 /** Undefined without a backup. The replay returns the revision after which it has begun. */
-function replayOf(reading: Reading, listed: ListedArchive, clusterId: bigint | undefined) {
-  const { reporter, range, since, sink } = reading;
-  const periods = ancestryOf(listed, since, clusterId);
+function replayOf(reading: Reading, listed: ListedArchive, extent: Extent | undefined) {
+  const periods = ancestryOf(listed, reading.since, extent?.clusterId);
   if (periods.length === 0) return undefined;
-  return async (archive: ArchiveReader): Promise<number> => {
-    let first = 0;
-    for (const { listed: own, since: start, until, beginning } of periods) {
-      if (beginning !== undefined) sink.interrupt(beginning);
-      const query = { range, since: start, until, content: "both", skipped: ROUTINE_KEYS } as const;
-      const versions = new ArchivedVersions(archive, own, query, {
-        note: (text) => reporter.note(text),
-        refuseUnlessForced: (...texts) => reporter.refuseUnlessForced(...texts),
-        reportIncomplete: (text) => {
-          reportGap(reading, text, archive.revision);
-          sink.interrupt({ text, unixMs: archive.unixMs });
-        },
-      });
-      for await (const events of versions.events()) addArchived(sink, events);
-      first ||= versions.firstRevision;
+  // A digest does not name routine keys, so it cannot count those of a range.
+  const usesDigests = reading.usesDigests && isDeepStrictEqual(reading.range, prefixRange(""));
+  return async (archive: ArchiveReader) => {
+    let [first, isContinued] = [0, false];
+    for (const period of periods) {
+      if (period.beginning !== undefined) reading.sink.interrupt(period.beginning);
+      const digestSink =
+        usesDigests && period === periods.at(-1) ? digestSinkOf(reading.sink) : undefined;
+      const own = digestSink
+        ? await readWithDigests(reading, archive, period, digestSink, extent)
+        : { first: await replayPeriod(reading, archive, period), isContinued: false };
+      first ||= own.first;
+      ({ isContinued } = own);
     }
-    return first;
+    return { first, isContinued };
   };
+}
+
+/** Undefined if the sink needs more than digests have. */
+export function digestSinkOf(sink: WriteSink): DigestSink | undefined {
+  return sink.routine && { ...sink.routine, add: (events) => addArchived(sink, events) };
+}
+
+/** Replays only what the digests lack, and their end if nothing else shows that the cluster continues it. */
+async function readWithDigests(
+  reading: Reading,
+  archive: ArchiveReader,
+  period: Period,
+  sink: DigestSink,
+  extent: Extent | undefined,
+) {
+  const { cluster } = reading;
+  const source = sourceOf(period.listed, period.until, "--since");
+  const digests = archive.digests(source);
+  const isContinued = async (read: Digested): Promise<boolean> =>
+    !cluster ||
+    !extent ||
+    (isOfCluster(source.catalog, extent.clusterId) && hasRevision(cluster.history, read, extent));
+  for (let [since, first] = [period.since, 0]; ;) {
+    const read = await digests.read(since, sink);
+    first ||= read?.first ?? 0;
+    if (read?.isAtEnd && (await isContinued(read))) {
+      archive.endAt(read.revision);
+      return { first, isContinued: true };
+    }
+    if (read !== undefined) since = { kind: "revision", revision: read.revision };
+    const next = await digests.nextStart(since);
+    const replayed = await replayPeriod(reading, archive, {
+      ...period,
+      since,
+      until: next ?? period.until,
+    });
+    first ||= replayed;
+    if (next === undefined) return { first, isContinued: false };
+    since = next;
+  }
+}
+
+/** Returns the revision after which it has begun. */
+async function replayPeriod(
+  reading: Reading,
+  archive: ArchiveReader,
+  { listed, since, until }: Period,
+) {
+  const { reporter, range, sink } = reading;
+  const query = { range, since, until, content: "both", skipped: ROUTINE_KEYS } as const;
+  const versions = new ArchivedVersions(archive, listed, query, {
+    note: (text) => reporter.note(text),
+    refuseUnlessForced: (...texts) => reporter.refuseUnlessForced(...texts),
+    reportIncomplete: (text) => {
+      reportGap(reading, text, archive.revision);
+      sink.interrupt({ text, unixMs: archive.unixMs });
+    },
+  });
+  for await (const events of versions.events()) addArchived(sink, events);
+  return versions.firstRevision;
 }
 
 function addArchived(sink: WriteSink, events: readonly KeyEvent[]): void {

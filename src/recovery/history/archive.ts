@@ -16,6 +16,7 @@ import type { KeyEvent } from "../read/key-event.ts";
 import type { Obstacle, Replayed } from "../read/replay-archive.ts";
 import { absenceText, type Target } from "../read/target.ts";
 import type { ArchiveCursor, StepQuery } from "./archive-cursor.ts";
+import { ArchiveDigests } from "./archive-digests.ts";
 import type { ArchiveCalls } from "./archive-thread.ts";
 import type { KeySource } from "./key-source.ts";
 
@@ -52,7 +53,9 @@ export async function readArchive<T>(
     return await withWorkThread<ArchiveCalls, T>(entry, hooks, (thread) => {
       const cursor: CallArchive = async (method, ...args) =>
         resultOf(await thread.call("callCursor", method, args)) as never;
-      return work(new ArchiveReader(cursor, join(directory, "store"), clearProgress)).finally(() =>
+      return work(
+        new ArchiveReader(cursor, join(directory, "store"), hooks, clearProgress),
+      ).finally(() =>
         // The store is of no further use, so only the work's own error matters.
         cursor("close").catch(() => {}),
       );
@@ -81,9 +84,11 @@ export class ArchiveReader implements KeySource {
   obstacle: Obstacle | undefined;
   readonly #cursor: CallArchive;
   readonly #directory: string;
+  readonly #hooks: WorkHooks;
   readonly #clearProgress: () => void;
 
-  constructor(cursor: CallArchive, directory: string, clearProgress: () => void) {
+  constructor(cursor: CallArchive, directory: string, hooks: WorkHooks, clearProgress: () => void) {
+    this.#hooks = hooks;
     this.#cursor = cursor;
     this.#directory = directory;
     this.#clearProgress = clearProgress;
@@ -95,6 +100,17 @@ export class ArchiveReader implements KeySource {
     const target = await opening.finally(this.#clearProgress);
     ({ revision: this.revision, unixMs: this.unixMs } = target);
     return target;
+  }
+
+  /** Reading them does not move this position. */
+  digests(source: ArchiveSource): ArchiveDigests {
+    return new ArchiveDigests(source, this.#hooks);
+  }
+
+  /** Ends a reading at a revision that digests have reached. The keys of that revision are not available. */
+  endAt(revision: number): void {
+    this.revision = revision;
+    this.#clearProgress();
   }
 
   /** Moves on to a target, or to an `obstacle`. */

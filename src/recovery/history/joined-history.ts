@@ -68,6 +68,8 @@ export interface Claim {
   readonly isOfMissingKeys?: boolean;
   /** The result of an earlier comparison. */
   readonly known?: Relation | undefined;
+  /** Whether the cluster is already known to continue the archive. */
+  readonly isContinued?: boolean;
 }
 
 /** Sends the archive's part of a reading to its reader, and leaves the archive at its end. */
@@ -123,10 +125,11 @@ export function catalogOf({ all, timeline }: ListedArchive, { clusterId }: Exten
 
 async function gapAfter(
   archive: ArchiveReader,
-  { range, lastRevision, isOfMissingKeys, known }: Claim,
+  { range, lastRevision, isOfMissingKeys, known, isContinued }: Claim,
   cluster: LiveCluster,
   extent: Extent,
 ): Promise<Gap | undefined> {
+  if (isContinued) return undefined;
   const { revision } = archive;
   const catalog = extent.listed && catalogOf(extent.listed, extent);
   const highest = (catalog && endOfArchive(catalog)?.revision) ?? 0;

@@ -7,13 +7,16 @@
 // last put. If the cluster has compacted the last revision, its present pairs serve instead: one that was last written by then must be in the archive, unchanged.
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
-import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { Event_EventType, type KeyValue } from "../../api/gen/mvccpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import { type KeyRange, prefixRange } from "../../base/key-range.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { isRpcError, withinRateLimits } from "../../client/index.ts";
+import { digestOf, revisionRequest } from "../../core/archive/index.ts";
+import { createSha256 } from "../../platform/sha256.ts";
 import type { ArchiveReader } from "./archive.ts";
+import type { ClusterHistory } from "./cluster-history.ts";
 import { type ClusterReading, clusterSource } from "./cluster-source.ts";
 import { eachPair, pairsByKey } from "./key-source.ts";
 import { isReadable } from "./past.ts";
@@ -57,6 +60,28 @@ export async function relationOf(
   if (revision >= oldest && (await canRead(cluster, oldest)))
     return different(`a restore of the cluster has skipped revision ${revision}`);
   return withinRateLimits({}, () => compareWithPresent(archive, cluster));
+}
+
+/** Whether the cluster has the same changes in a revision as the transaction with this hash. */
+export async function hasRevision(
+  history: ClusterHistory,
+  { revision, lastHash }: { readonly revision: number; readonly lastHash: Uint8Array },
+  { oldest, current }: LiveRevisions,
+): Promise<boolean> {
+  if (revision <= oldest || revision > current || !(await history.mayWatch(revision - 1, current)))
+    return false;
+  for await (const batch of history.changes(prefixRange(""), revision - 1)) {
+    if (batch.length === 0) continue;
+    const events = batch
+      .filter(({ kv }) => kv.modRevision === revision)
+      .map(({ kv, isDeleted }) => ({
+        kv,
+        type: isDeleted ? Event_EventType.DELETE : Event_EventType.PUT,
+        prevKv: undefined,
+      }));
+    return equalBytes(digestOf(revisionRequest(events).message, createSha256), lastHash);
+  }
+  return false;
 }
 
 /** Compares the range at the revision that the archive has reached; undefined if the cluster cannot read that one. */

@@ -16,10 +16,14 @@ const UNPACKED_BYTES_MAX = 256 * 1024 ** 3;
 const BOLT_MAGIC = { offset: 16, bytes: Buffer.from("edda0ced", "hex") };
 
 /** The bytes of a file, or of an object in a bucket. */
-async function* storedBytes(disk: Disk, path: string): AsyncGenerator<Uint8Array> {
+async function* storedBytes(
+  disk: Disk,
+  path: string,
+  chunkBytes?: number,
+): AsyncGenerator<Uint8Array> {
   if (isBucketUrl(path)) return yield* (await import("./bucket-listing.ts")).objectBytes(path);
   using file = disk.open(resolve(path), "read");
-  yield* chunksOf(file);
+  yield* chunksOf(file, 0, file.size(), chunkBytes);
 }
 
 /** The bytes of a file or an object, decrypted if it is encrypted. */
@@ -27,9 +31,10 @@ export async function* plainBytes(
   disk: Disk,
   path: string,
   identities: readonly string[],
+  chunkBytes?: number,
 ): AsyncGenerator<Uint8Array> {
   const { decrypted, isWrongIdentity } = await import("../../platform/age.ts");
-  const stored = storedBytes(disk, path);
+  const stored = storedBytes(disk, path, chunkBytes);
   try {
     const { value: first = new Uint8Array() } = await stored.next();
     const chunks = (async function* () {

@@ -15,9 +15,14 @@ const ZSTD_WINDOW_LOG_MAX = 31;
 
 export const UNPACKED_FORMATS = ["gzip", "zlib", "zstd", "zip"] as const;
 
-export function* chunksOf(file: DiskFile, start = 0, end = file.size()): Generator<Uint8Array> {
-  for (let at = start; at < end; at += CHUNK_BYTES)
-    yield file.read(at, Math.min(CHUNK_BYTES, end - at));
+export function* chunksOf(
+  file: DiskFile,
+  start = 0,
+  end = file.size(),
+  chunkBytes = CHUNK_BYTES,
+): Generator<Uint8Array> {
+  for (let at = start; at < end; at += chunkBytes)
+    yield file.read(at, Math.min(chunkBytes, end - at));
 }
 
 /** The content of a compressed file. */

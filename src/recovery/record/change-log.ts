@@ -125,11 +125,11 @@ export class ChangeLog {
     return this.#digest().length > 0;
   }
 
-  /** Adds the next revision. */
-  add(events: Iterable<Event>, ttlOf: (lease: bigint) => number): void {
+  /** Adds the next revision, with its note for the change digest. */
+  add(events: Iterable<Event>, ttlOf: (lease: bigint) => number, note?: Uint8Array): void {
     const leases = leasesOf(events);
     const request = revisionRequest(events);
-    this.#append([...Array.from(leases, (id) => grantRequest(id, ttlOf(id))), request]);
+    this.#append([...Array.from(leases, (id) => grantRequest(id, ttlOf(id))), request], note);
     this.#reach(this.revision + 1, () => digestOf(request.message, createSha256));
   }
 
@@ -224,11 +224,12 @@ export class ChangeLog {
       positions.set(revision, { index, term });
   }
 
-  #append(requests: readonly RecordedRequest[]): void {
+  #append(requests: readonly RecordedRequest[], note?: Uint8Array): void {
     const { term } = this;
     const keys = this.#options.isSealing ? this.#keys : undefined;
     const entries = requests.map((request, at): Entry => {
-      const data = recordedData(request, this.#options.random.intBelow(RANDOM_BOUND_MAX));
+      const own = recordedData(request, this.#options.random.intBelow(RANDOM_BOUND_MAX));
+      const data = note && request.kind === "txn" ? Buffer.concat([note, own]) : own;
       const entry = { type: EntryType.normal, term, index: this.index + 1 + at, data };
       if (keys === undefined || request.kind !== "txn") return entry;
       keys.nextEnd = entry.index;

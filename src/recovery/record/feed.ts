@@ -14,6 +14,7 @@ import { isBumped } from "../../core/archive/index.ts";
 import { AuthProbe } from "./auth-probe.ts";
 import type { ChangeLog } from "./change-log.ts";
 import { headOf, isDenial, OtherHistory, type Source, soon, ZERO } from "./connect.ts";
+import type { DigestNotes } from "./digest-notes.ts";
 import {
   CHECK_MS,
   ENDED_TTL,
@@ -21,6 +22,7 @@ import {
   LEASE_LOOKUPS_MAX,
   LEASES_MAX,
   PENDING_BYTES_MAX,
+  PREVIOUS_LOOKUPS,
   STALLED_WATCHES_MAX,
   UNKNOWN_TTL,
 } from "./limits.ts";
@@ -55,6 +57,7 @@ export interface FeedOptions {
   readonly log: ChangeLog;
   readonly witnesses: WitnessFile;
   readonly state: FeedState;
+  readonly notes: DigestNotes;
   /** The log has new entries. */
   readonly added: () => void;
   /** The log has skipped the revisions after this one. */
@@ -238,10 +241,13 @@ export class Feed {
       while (this.#pending.revisions.length > 0) {
         const { revisions } = this.#pending;
         this.#pending = { revisions: [], bytes: 0 };
-        const ttlOf = await this.#ttls.lookUp(this.#options.source.client, revisions);
+        const [ttlOf, notes] = await Promise.all([
+          this.#ttls.lookUp(this.#options.source.client, revisions),
+          this.#notesOf(revisions),
+        ]);
         // The lookups may have failed with the connection. The next one reads these events again.
         if (this.#isOver) return;
-        this.#write(revisions, ttlOf);
+        this.#write(revisions, ttlOf, notes);
       }
     } catch (error) {
       this.end(error);
@@ -250,13 +256,26 @@ export class Feed {
     }
   }
 
-  #write(revisions: readonly Revision[], ttlOf: (lease: bigint) => number): void {
+  #notesOf(revisions: readonly Revision[]): Promise<Map<number, Uint8Array>> {
+    const { source, notes } = this.#options;
+    const options = { ...soon(), deadlineMs: Date.now() + PREVIOUS_LOOKUPS.ms };
+    return notes.of(revisions, async (key, revision) => {
+      const request = { key, revision, serializable: true };
+      return (await source.client.call(KVService.range, request, options)).kvs[0];
+    });
+  }
+
+  #write(
+    revisions: readonly Revision[],
+    ttlOf: (lease: bigint) => number,
+    notes: ReadonlyMap<number, Uint8Array>,
+  ): void {
     const { log, witnesses, added } = this.#options;
     for (const { number: revision, events } of revisions) {
       // Every revision has an event, so one that is lost shows.
       if (revision > log.revision + Number(this.isVerified))
         this.#skipTo(revision, "the member's watch has omitted some of them");
-      if (revision > log.revision) log.add(events, ttlOf);
+      if (revision > log.revision) log.add(events, ttlOf, notes.get(revision));
       else if (!log.matchLast(events))
         throw new OtherHistory(`it has other changes at revision ${revision}`);
       witnesses.add(revision, events);

@@ -34,6 +34,18 @@ export const LEASE_LOOKUPS_MAX = 16;
 export const ENDED_TTL = 60;
 export const UNKNOWN_TTL = 3600;
 
+/** A revision with more events has no note, and so its segment has no change digest. */
+export const NOTED_EVENTS_MAX = 10_000;
+/** The objects whose next write of the status is recognized without a read. */
+export const HASHED_OBJECTS = 200_000;
+/** Reads of previous pairs delay the recording, so a batch has only this long, which is below `LATE_MS`. */
+export const PREVIOUS_LOOKUPS = { ms: 1000, concurrent: 16 };
+/**
+ * Notes with values cost reads and space, and pay only where they let a reader skip other writes. So they take
+ * their bytes from a budget, which grows by a share of the routine writes.
+ */
+export const NOTE_BUDGET = { bytesMax: 64 * MIB, routineShare: 0.25, bytesPerEvent: 1024 };
+
 /** The time between two reads of a member's metrics, and after one that has failed. */
 export const AUTH_REVISION_MS = 10_000;
 export const AUTH_REVISION_RETRY_MS = 300_000;

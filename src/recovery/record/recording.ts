@@ -12,6 +12,7 @@ import type { BackupConfig } from "../files/index.ts";
 import { BackupJobs, BackupStatus, TimelineFile } from "../save/index.ts";
 import { ChangeLog } from "./change-log.ts";
 import { OtherHistory, type Source } from "./connect.ts";
+import { DigestNotes } from "./digest-notes.ts";
 import { Feed, type FeedState, type Read } from "./feed.ts";
 import { CALM_MS, HEALTHY_LAG_MS, SYNC_MS, WITNESS_SAVE_MS } from "./limits.ts";
 import { Snapshots } from "./snapshots.ts";
@@ -48,6 +49,7 @@ export class Recording {
   readonly #witnesses: WitnessFile;
   readonly #snapshots: Snapshots;
   readonly #jobs: BackupJobs;
+  readonly #notes = new DigestNotes();
   readonly #restorable = new RestorableTime();
   readonly #state: FeedState = {
     compacted: 1,
@@ -143,6 +145,7 @@ export class Recording {
       log: this.log,
       witnesses: this.#witnesses,
       state: this.#state,
+      notes: this.#notes,
       added: () => this.#jobs.onTurn(),
       skipped: (after, reason) => this.#skipped(after, reason),
       reached: (read) => {

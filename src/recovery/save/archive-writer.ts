@@ -24,9 +24,11 @@ import {
   clusterOf,
   encodeSegment,
   fingerprintOf,
+  isRecordedTerm,
   type TimelineId,
   type TimeMark,
   TimeMarks,
+  withChangeDigest,
 } from "../../core/archive/index.ts";
 import type { Entry } from "../../core/raft/index.ts";
 import { WalTail } from "../../core/wal/index.ts";
@@ -228,7 +230,9 @@ export class ArchiveWriter {
     const body = {
       previous: isLinked ? before.fingerprint : 0,
       marks: all.filter(({ index }) => index >= first.index && index <= last.index),
-      entries: this.#entries,
+      ...(isRecordedTerm(first.term)
+        ? withChangeDigest(this.#entries, digest)
+        : { entries: this.#entries }),
     };
     const name = archiveSegmentName(segment);
     await this.#store(name, encodeSegment(name, body, digest));

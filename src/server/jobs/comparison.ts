@@ -129,7 +129,10 @@ export class Comparison {
   start(): void {
     const { member, roundMs, currentMs, timers } = this.#options;
     const every = (intervalMs: number, isDue: () => boolean, isCurrent = false): void => {
-      const run = (): void => void (isDue() && this.round(isCurrent));
+      const run = (): void => {
+        // A round logs its own failures.
+        if (isDue()) this.round(isCurrent).catch(() => {});
+      };
       if (intervalMs > 0) this.#cancels.push(timers.every(intervalMs, run));
     };
     every(roundMs, () => true);

@@ -52,7 +52,7 @@ export async function showChanges(call: Call): Promise<number> {
       call,
       id === undefined && since.kind === "time" ? since.unixMs : 0,
     );
-    const sources = { ...given, audit };
+    const sources = { ...given, audit, usesDigests: true };
     // A user who may read only some keys can still ask for one of them.
     const key = id === undefined && word?.startsWith("/") ? word : "";
     const range = await readableRange(sources, values.text("prefix") || key);
