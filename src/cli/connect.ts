@@ -49,6 +49,12 @@ export interface Session {
   readonly context?: string | undefined;
 }
 
+/** The connection of each command, for the advice after its failure, and whether nothing has named a cluster. */
+export const openedSessions = new WeakMap<
+  Terminal,
+  { options: ClientOptions; isDefault: boolean }
+>();
+
 export interface SessionOptions {
   /** Variables of `ETCDCTL_` that the command reads itself. */
   readonly claimed?: readonly string[];
@@ -116,12 +122,16 @@ export async function openSession(call: Call, options: SessionOptions = {}): Pro
   const seeksLeader = call.program.isExact !== true;
   const clientOptions = { ...(await connection(values, terminal, context)), seeksLeader };
   const session = { format, printer, context, options: clientOptions };
+  const isDefault = !values.changed("endpoints") && !values.changed("discovery-srv");
+  const opened = { options: clientOptions as ClientOptions, isDefault };
+  openedSessions.set(terminal, opened);
   if (!isPersonHelped(call.program, terminal)) return session;
   // Log lines about each attempt do not help a user who already has the error.
   const { onAttemptFailure: _, ...quiet } = clientOptions;
   const { Waiting } = await import("./terminal/waiting.ts");
   const { begin: onWait } = new Waiting(terminal, quiet);
-  return { ...session, options: { ...quiet, onWait } };
+  opened.options = { ...quiet, onWait };
+  return { ...session, options: opened.options };
 }
 
 /** @throws {CommandFailure} for values of an unknown kind */

@@ -135,6 +135,8 @@ async function runAction(
     if (isPersonHelped(program, terminal)) {
       (await import("./failures/advice.ts")).tellAdviceOn(terminal, error);
     }
+    if (isPersonHelped(program, terminal) || (command.isOwn && program.isExact !== true))
+      await (await import("./failures/connection-advice.ts")).tellConnectionAdvice(io, error);
     return error instanceof CommandFailure ? error.exitCode : ExitCode.error;
   }
 }

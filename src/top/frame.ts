@@ -73,6 +73,7 @@ export function footerRow(screens: readonly string[], chosen: number, columns: n
     footerOf(" ", KEYS),
     footerOf(" ", KEYS.slice(1)),
     footerOf(" ", KEYS.slice(1, 2)),
+    footerOf(" ", []),
   ];
   return rows.find((spans) => widthOf(plain(spans)) <= columns) ?? emptyRow;
 }

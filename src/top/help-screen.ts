@@ -16,7 +16,7 @@ const KEYS: readonly (readonly [string, string])[] = [
   ["/, n", "filter the open folder, then Enter searches below it; find next"],
   ["s", "sort keys by name, number in a folder, last change or size"],
   ["h", "the versions of a key, or a folder's latest changes; r restores one"],
-  ["J K", "scroll the changed lines of a version"],
+  ["J K", "scroll the changed lines of a version or a change"],
   ["x m, v, y", "show a Secret's data or managedFields; change the format; copy"],
   ["+ -", "refresh less or more often, every 0.5 to 60 s"],
   ["p, r", "pause; refresh now"],
@@ -27,6 +27,7 @@ const KEYS: readonly (readonly [string, string])[] = [
     "with --allow-changes: make a member the leader, defragment it, disarm its alarms; open " +
       "a key in your editor, or delete it",
   ],
+  ["u, x, w", "with --allow-changes: plan the undo of a change, pick its parts, write the plan"],
   ["q, Ctrl-C", "quit; Ctrl-Z suspends"],
 ];
 

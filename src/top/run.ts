@@ -5,7 +5,9 @@ import { inContext } from "../cli/contexts/suggested-commands.ts";
 import { type ClientOptions, grpcTransport } from "../client/index.ts";
 import { ClusterState, Poll } from "../doctor/facts/index.ts";
 import type { Access } from "./access.ts";
-import type { Power } from "./changes.ts";
+import type { Power } from "./actions.ts";
+import { ChangesScreen } from "./changes/changes-screen.ts";
+import type { HistorySettings } from "./changes/history-access.ts";
 import { clusterJson } from "./cluster/cluster-json.ts";
 import { memberRows } from "./cluster/cluster-screen.ts";
 import { problemsOf } from "./cluster/member-advice.ts";
@@ -16,6 +18,7 @@ import { LeasesScreen } from "./leases-screen.ts";
 import { LoadScreen } from "./load/load-screen.ts";
 import { plain } from "./row.ts";
 import type { Screen } from "./screen.ts";
+import { escapeForTerminal } from "./text.ts";
 import { type Banner, Top } from "./top.ts";
 import { UsersScreen } from "./users-screen.ts";
 import { WatchScreen } from "./watch-screen.ts";
@@ -44,6 +47,8 @@ export interface TopSettings {
   readonly banner?: Banner;
   /** Kills or starts a member that `etcdx dev` runs. */
   readonly power?: Power;
+  /** For the screen Changes. */
+  readonly history: HistorySettings;
 }
 
 /** Shows the cluster's state, and returns the exit code: when printed once, 0 if it is healthy. */
@@ -59,6 +64,7 @@ export async function runTop({
   error,
   banner,
   power,
+  history,
 }: TopSettings): Promise<number> {
   const state = new ClusterState(Date.now());
   const poll = new Poll(
@@ -84,7 +90,11 @@ export async function runTop({
       username: userOf(client),
       context,
     };
-    const screens = (changed: () => void): Screen[] => furtherScreens({ ...access, changed });
+    let shown: Screen[] = [];
+    const screens = (changed: () => void): Screen[] => {
+      shown = furtherScreens({ ...access, changed }, history);
+      return shown;
+    };
     const top = new Top({
       state,
       screens,
@@ -96,7 +106,11 @@ export async function runTop({
       ...(banner && { banner }),
     });
     const { runInteractive } = await import("./terminal/interactive.ts");
-    return await runInteractive(top, hasMouse);
+    const code = await runInteractive(top, hasMouse);
+    // An undo is never cut short, and the command that takes it back stays in the terminal.
+    const results = await shown.find((screen) => screen instanceof ChangesScreen)?.results();
+    for (const line of results ?? []) out(`${escapeForTerminal(line)}\n`);
+    return code;
   } finally {
     poll.close();
   }
@@ -116,8 +130,15 @@ function userOf({ login, tls }: ClientOptions): string | undefined {
 }
 
 /** The screens after the cluster's, in the order of their numbers. */
-export function furtherScreens(access: Access): Screen[] {
+export function furtherScreens(access: Access, history: HistorySettings): Screen[] {
   const keys = new KeysScreen(access);
   const watch = new WatchScreen(access, () => keys.place);
-  return [keys, new LeasesScreen(access), watch, new UsersScreen(access), new LoadScreen(access)];
+  return [
+    keys,
+    new LeasesScreen(access),
+    watch,
+    new UsersScreen(access),
+    new LoadScreen(access),
+    new ChangesScreen(access, history),
+  ];
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ByteText } from "../base/byte-text.ts";
-import type { Change } from "./changes.ts";
+import type { Action } from "./actions.ts";
 import type { Row, Size } from "./row.ts";
 import type { Key } from "./terminal/keys.ts";
 
@@ -31,7 +31,7 @@ export interface Screen {
   /** The text in sight that `y` copies. */
   copy?(): ByteText | undefined;
   /** The change for a key, if changes are allowed. */
-  change?(key: Key): Change | undefined;
+  change?(key: Key): Action | undefined;
   /** Work for a key that needs the terminal for itself, such as an editor; it returns a message. */
   borrow?(key: Key): (() => Promise<string>) | undefined;
 }

@@ -5,7 +5,7 @@ import { encodeText } from "../base/byte-text.ts";
 import { failureText } from "../client/failure-text.ts";
 import type { Client } from "../client/index.ts";
 import type { ClusterState } from "../doctor/facts/index.ts";
-import type { Change, Power } from "./changes.ts";
+import type { Action, Power } from "./actions.ts";
 import { ClusterScreen } from "./cluster/cluster-screen.ts";
 import { footerRow, frame, hintSpans, SIZE_MIN, smallFrame, titleRow } from "./frame.ts";
 import { HelpScreen } from "./help-screen.ts";
@@ -80,7 +80,7 @@ export class Top {
   /** The text being typed, and its purpose. */
   #prompt: Prompt | undefined;
   /** A change that waits for confirmation. */
-  #change: Change | undefined;
+  #change: Action | undefined;
   /** The result of the last change. */
   #note = "";
   #isClosed = false;
@@ -249,7 +249,7 @@ export class Top {
     return true;
   }
 
-  #decide(change: Change, key: Key): void {
+  #decide(change: Action, key: Key): void {
     this.#change = undefined;
     if (key === "y") void this.#carryOut(change.run);
   }

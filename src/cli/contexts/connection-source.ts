@@ -120,6 +120,14 @@ export function connectionVariables(environment: Environment): string[] {
   return CONNECTION_FLAGS.map(variableName).filter((name) => environment[name]);
 }
 
+/** The variable that would keep this shell from using a current context of this name. */
+export function overridingVariable(environment: Environment, name: string | undefined) {
+  const named = environment["ETCDCTL_CONTEXT"];
+  if (named) return named === name ? undefined : "ETCDCTL_CONTEXT";
+  // A password alone is that of the context's user.
+  return name && connectionVariables(environment).find((each) => each !== "ETCDCTL_PASSWORD");
+}
+
 export function withoutConnection(environment: Environment): Environment {
   const names = [...CONNECTION_FLAGS, CONTEXT].map(variableName);
   return Object.fromEntries(Object.entries(environment).filter(([name]) => !names.includes(name)));

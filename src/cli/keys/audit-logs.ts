@@ -4,6 +4,7 @@
 
 import { readdirSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
+import type { Reporter } from "../../base/contracts/reporter.ts";
 import { counted } from "../../base/counted.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { systemErrorText } from "../../base/system-error.ts";
@@ -22,7 +23,10 @@ const IS_AUDIT_LINE = /"(requestReceivedTimestamp|op)": ?"/;
  * Undefined if no log is named.
  * @param sinceMs earlier requests are not needed
  */
-export async function auditIndex(call: Call, sinceMs = 0): Promise<AuditIndex | undefined> {
+export async function auditIndex(
+  call: Pick<Call, "values"> & { reporter: Pick<Reporter, "note"> },
+  sinceMs = 0,
+): Promise<AuditIndex | undefined> {
   const { values, reporter } = call;
   const saved = values.saved.get("audit-log");
   const paths = values.changed("audit-log") || !saved ? values.list("audit-log") : [saved];

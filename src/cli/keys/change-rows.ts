@@ -3,10 +3,29 @@
 // The tables of `changes` and of its undo.
 
 import { localTime } from "../../base/local-time.ts";
+import { printable } from "../../base/terminal-text.ts";
 import { cutToWidth, widthOf } from "../../base/text-width.ts";
+import type { Change } from "../../recovery/changes/change.ts";
+import type { Part } from "../../recovery/changes/parts.ts";
+import { whatOf, whereOf } from "../../recovery/changes/summary.ts";
 
 /** Longer cells do not widen their column. */
 const COLUMN_MAX = 28;
+
+export const CHANGE_TITLES = ["CHANGE", "TIME", "BY", "WHERE", "WHAT"];
+
+export function cellsOf(change: Change): string[] {
+  const { id, unixMs, isTimeExact, by } = change;
+  return [id, timeText(unixMs, isTimeExact), by || "-", whereOf(change), whatOf(change)].map(
+    printable,
+  );
+}
+
+/** Like the cells of its change, with what only this part has done. */
+export function partCells({ change, effects }: Part): string[] {
+  const { isOfKubernetes, author } = change;
+  return cellsOf(change).with(-1, printable(whatOf({ effects, isOfKubernetes, author })));
+}
 
 /** One line for each row. The last cell of a row has any length, unless the line would exceed `columns`. */
 export function alignedRows(rows: readonly (readonly string[])[], columns = Infinity): string[] {

@@ -3,6 +3,7 @@
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { type KeyRange, prefixRange } from "../../base/key-range.ts";
+import { OperatingError } from "../../base/operating-error.ts";
 import { isRpcError } from "../../client/index.ts";
 import type { WriteSources } from "../../recovery/changes/read-writes.ts";
 import { listArchive, sourceOf } from "../../recovery/history/archive-choice.ts";
@@ -61,17 +62,22 @@ async function archiveSources(call: Call, use: ArchiveUse): Promise<Omit<WriteSo
 /** A change can span prefixes, so all keys are read, unless the user may read only this prefix. */
 export async function readableRange({ cluster }: WriteSources, prefix: string): Promise<KeyRange> {
   const all = prefixRange("");
-  if (cluster === undefined || prefix === "") return all;
+  if (cluster === undefined) return all;
   try {
     const options = { ...callOptions(cluster), repeatable: true, isOptional: true };
     await cluster.client.call(
       KVService.range,
-      { ...all, countOnly: true, serializable: true },
+      // The permission is checked before the revision, and a future one spares the member a count of all keys.
+      { ...all, countOnly: true, serializable: true, revision: Number.MAX_SAFE_INTEGER },
       options,
     );
     return all;
   } catch (error) {
-    if (isRpcError(error, rpcErrors.permissionDenied)) return prefixRange(prefix);
-    throw error;
+    if (isRpcError(error, rpcErrors.futureRev)) return all;
+    if (!isRpcError(error, rpcErrors.permissionDenied)) throw error;
+    if (prefix !== "") return prefixRange(prefix);
+    throw new OperatingError(
+      "permission denied: this user may not read all keys; add --prefix with a prefix that it may read",
+    );
   }
 }

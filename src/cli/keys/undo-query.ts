@@ -73,10 +73,15 @@ export function revertKeyCommand(
   after: number,
   until: number | "latest",
 ): string {
+  const [words, flags, prefix] = revertKeyWords(name, after, until);
+  return commandFor(query, words, [...flags, ...leaseSwitches(query.call)], prefix || query.prefix);
+}
+
+/** The command's words, its flags, and its prefix, which is empty unless the key can be typed. */
+export function revertKeyWords(name: string, after: number, until: number | "latest") {
   const pattern = patternOf(name);
-  const flags = [`--match=${pattern}`, ...leaseSwitches(query.call)];
   const words = `ctl undo --prefix --to ${after} --until ${until}`;
-  return commandFor(query, words, flags, pattern === name ? name : query.prefix);
+  return [words, [`--match=${pattern}`], pattern === name ? name : ""] as const;
 }
 
 export function leaseSwitches({ values }: Call): string[] {
@@ -123,6 +128,10 @@ export function commandFor(
     ...(given("user") ? [`--user=${user}`] : []),
     ...(given("endpoints") ? [`--endpoints=${query.session.options.endpoints.join()}`] : []),
   ].map((flag) => withoutCredentials(flag));
+  return commandLine(words, [...more, ...flags], prefix);
+}
+
+export function commandLine(words: string, flags: readonly string[], prefix?: string): string {
   const last = prefix === undefined ? [] : [...(prefix.startsWith("-") ? ["--"] : []), prefix];
-  return ["etcdx", words, ...[...more, ...flags, ...last].map(shellWord)].join(" ");
+  return ["etcdx", words, ...[...flags, ...last].map(shellWord)].join(" ");
 }

@@ -122,7 +122,13 @@ async function runCluster(
     if (hasSample) sample.start();
     if (!terminal.outIsTerminal() || !terminal.inIsTerminal()) return await stop.received;
     const { runTop } = await import("../../top/run.ts");
+    const { commandLine } = await import("../../cli/keys/undo-query.ts");
+    const cluster = `--client-config=${join(folder, CLIENT_FILE)}`;
     await runTop({
+      history: {
+        since: { kind: "revision", revision: 1 },
+        command: (words, flags = [], prefix) => commandLine(words, [...flags, cluster], prefix),
+      },
       client,
       isInteractive: true,
       allowsChanges: true,

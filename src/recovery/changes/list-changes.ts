@@ -8,7 +8,7 @@ import type { Target } from "../read/target.ts";
 import { type Change, isOfPerson, verbOf } from "./change.ts";
 import { Grouper } from "./grouper.ts";
 import { UNKNOWN } from "./object-write.ts";
-import { MARGIN, type Start, type WriteStream, writesIn } from "./read-writes.ts";
+import { MARGIN, type Start, type WriteSink, type WriteStream, writesIn } from "./read-writes.ts";
 
 /** An author other than a person's tool is a program once it has changed the same keys more often than this. */
 const PROGRAM_CHANGES = 15;
@@ -41,64 +41,84 @@ export interface ChangeList {
 }
 
 export async function listChanges(stream: WriteStream, query: ChangesQuery): Promise<ChangeList> {
-  const { lines: all, ...counts } = await readLines(stream, query);
-  const programs = new Map<string, number>();
-  const changes = all.filter((line): line is Change => "effects" in line && !line.isRoutine);
-  const byProgram = programsAmong(query.listsAll || query.listsPrograms ? [] : changes);
-  const hidden = new Set(byProgram.flatMap((own) => own.slice(0, -1)));
-  const lines = all.filter((line) => {
-    if ("text" in line) return true;
-    if (!query.isWanted(line)) return false;
-    if (hidden.has(line)) programs.set(line.tool, (programs.get(line.tool) ?? 0) + 1);
-    else if (query.listsAll || line.effects.values().some(verbOf)) return true;
-    else counts.routine += line.writes;
-    return false;
-  });
-  return { ...counts, lines: lines.reverse(), programs, frequent: new Set(byProgram.flat()) };
+  const { since } = query;
+  const collector = new ChangeCollector(query);
+  const { firstRevision, hasPoint } = await stream(since, collector.sink);
+  const { firstMs } = collector;
+  const isWhole = hasPoint || (since.kind === "time" && firstMs > 0 && firstMs <= since.unixMs);
+  return { ...collector.list(), beginsAfter: isWhole ? undefined : firstRevision };
 }
 
-/** The lines of the period, oldest first. */
-async function readLines(stream: WriteStream, query: ChangesQuery) {
-  const { since, listsAll } = query;
-  let lines: (Change | Break)[] = [];
-  let [routine, dropped, firstMs] = [0, 0, 0];
-  // A change becomes routine when a program writes its key again.
-  const dropRoutine = (): void => {
+/** Groups the writes that its sink receives, and can list them at any time. */
+export class ChangeCollector {
+  readonly sink: WriteSink;
+  /** The time of the first write that has one. */
+  firstMs = 0;
+  /** The last revision with a routine write. */
+  lastRoutine = 0;
+  readonly #query: ChangesQuery;
+  /** The oldest first. */
+  #lines: (Change | Break)[] = [];
+  #routine = 0;
+  #dropped = 0;
+
+  constructor(query: ChangesQuery) {
+    this.#query = query;
+    const grouper = new Grouper({
+      listsRoutine: query.listsAll,
+      onChange: (change) => {
+        this.firstMs ||= change.unixMs;
+        if (this.#lines.push(change) <= 2 * CHANGES_MAX) return;
+        this.#dropRoutine();
+        this.#dropped += this.#lines.splice(0, this.#lines.length - CHANGES_MAX).length;
+      },
+      onRoutine: ({ revision }, unixMs) => {
+        this.firstMs ||= unixMs;
+        this.lastRoutine = revision;
+        if (isInPeriod(query, { first: revision, last: revision, lastMs: unixMs })) this.#routine++;
+      },
+    });
+    this.sink = {
+      add: (writes) => grouper.add(writes),
+      routine: grouper.routine,
+      nameBy: (requesters) => grouper.nameBy(requesters),
+      interrupt: (about) => {
+        grouper.interrupt();
+        this.#lines.push(about);
+      },
+    };
+  }
+
+  list(): Omit<ChangeList, "beginsAfter"> {
+    this.#dropRoutine();
+    const query = this.#query;
+    const all = this.#lines.filter((line) => "text" in line || isInPeriod(query, line));
+    const counts = { routine: this.#routine, dropped: this.#dropped };
+    const programs = new Map<string, number>();
+    const changes = all.filter((line): line is Change => "effects" in line && !line.isRoutine);
+    const byProgram = programsAmong(query.listsAll || query.listsPrograms ? [] : changes);
+    const hidden = new Set(byProgram.flatMap((own) => own.slice(0, -1)));
+    const lines = all.filter((line) => {
+      if ("text" in line) return true;
+      if (!query.isWanted(line)) return false;
+      if (hidden.has(line)) programs.set(line.tool, (programs.get(line.tool) ?? 0) + 1);
+      else if (query.listsAll || line.effects.values().some(verbOf)) return true;
+      else counts.routine += line.writes;
+      return false;
+    });
+    return { ...counts, lines: lines.reverse(), programs, frequent: new Set(byProgram.flat()) };
+  }
+
+  /** A change becomes routine when a program writes its key again. */
+  #dropRoutine(): void {
+    const query = this.#query;
     const isRoutine = (line: Change | Break): line is Change =>
-      !listsAll && "effects" in line && line.isRoutine;
-    routine += lines.filter((line) => isRoutine(line) && isInPeriod(query, line)).length;
-    lines = lines.filter((line) => !isRoutine(line));
-  };
-  const grouper = new Grouper({
-    listsRoutine: listsAll,
-    onChange: (change) => {
-      firstMs ||= change.unixMs;
-      if (lines.push(change) <= 2 * CHANGES_MAX) return;
-      dropRoutine();
-      dropped += lines.splice(0, lines.length - CHANGES_MAX).length;
-    },
-    onRoutine: ({ revision }, unixMs) => {
-      firstMs ||= unixMs;
-      if (isInPeriod(query, { first: revision, last: revision, lastMs: unixMs })) routine++;
-    },
-  });
-  const { firstRevision, hasPoint } = await stream(since, {
-    add: (writes) => grouper.add(writes),
-    routine: grouper.routine,
-    nameBy: (requesters) => grouper.nameBy(requesters),
-    interrupt: (about) => {
-      grouper.interrupt();
-      lines.push(about);
-    },
-  });
-  dropRoutine();
-  const isWhole = hasPoint || (since.kind === "time" && firstMs > 0 && firstMs <= since.unixMs);
-  return {
-    lines: lines.filter((line) => "text" in line || isInPeriod(query, line)),
-    routine,
-    dropped,
-    beginsAfter: isWhole ? undefined : firstRevision,
-  };
+      !query.listsAll && "effects" in line && line.isRoutine;
+    this.#routine += this.#lines.filter(
+      (line) => isRoutine(line) && isInPeriod(query, line),
+    ).length;
+    this.#lines = this.#lines.filter((line) => !isRoutine(line));
+  }
 }
 
 /** A write without a time may be in any period. */

@@ -61,12 +61,17 @@ export const MARGIN = { ms: 60_000, revisions: 2000 };
 
 /**
  * Sends the writes from a little before a point on to a sink, or from as close to it as the sources reach.
- * @returns the revision after which it has begun, and whether that is known to precede the point
+ * @returns the revision after which it has begun, whether that is known to precede the point, and how far it has
+ * read the cluster
  */
 export type WriteStream = (
   point: Start,
   sink: WriteSink,
-) => Promise<{ readonly firstRevision: number; readonly hasPoint: boolean }>;
+) => Promise<{
+  readonly firstRevision: number;
+  readonly hasPoint: boolean;
+  readonly lastRevision?: number;
+}>;
 
 export function writesIn(sources: WriteSources, range: KeyRange): WriteStream {
   return async (point, sink) => {
@@ -96,7 +101,7 @@ type LiveReading = Reading & { readonly cluster: LiveCluster };
 
 async function fromBoth(reading: LiveReading) {
   const { cluster, range, point, since, sink } = reading;
-  let [firstRevision, isArchived, hasBackup] = [0, false, false];
+  let [firstRevision, lastRevision, isArchived, hasBackup] = [0, 0, false, false];
   let early: Awaited<ReturnType<typeof beforeArchive>>;
   const ownStart = async (oldest: number) =>
     Math.max(early?.last ?? (await liveStart(cluster, since)), oldest);
@@ -106,6 +111,7 @@ async function fromBoth(reading: LiveReading) {
     begin: async (extent) => {
       const { listed, oldest } = extent;
       hasBackup = hasBackupBefore(listed, point);
+      lastRevision = extent.current;
       early = listed && (await beforeArchive(reading, listed, extent));
       const replay = listed && replayOf(reading, listed, extent);
       if (replay === undefined) {
@@ -131,10 +137,17 @@ async function fromBoth(reading: LiveReading) {
       sink.interrupt({ text, unixMs: 0 });
       return kind === "compacted" ? oldest : ownStart(oldest);
     },
-    add: (events) => addLive(reading, events),
+    add: (events) => {
+      lastRevision = Math.max(lastRevision, events.at(-1)?.kv.modRevision ?? 0);
+      return addLive(reading, events);
+    },
   });
   const wanted = isArchived ? 0 : await liveStart(cluster, point);
-  return { firstRevision, hasPoint: hasBackup || firstRevision <= Math.max(wanted, 1) };
+  return {
+    firstRevision,
+    lastRevision,
+    hasPoint: hasBackup || firstRevision <= Math.max(wanted, 1),
+  };
 }
 
 function hasBackupBefore(listed: ListedArchive | undefined, point: Start): boolean {
@@ -162,7 +175,10 @@ async function beforeArchive(reading: LiveReading, listed: ListedArchive, live: 
   return { first, last };
 }
 
-async function addLive({ cluster, sink }: LiveReading, events: readonly KeyEvent[]) {
+export async function addLive(
+  { cluster, sink }: Pick<LiveReading, "cluster" | "sink">,
+  events: readonly KeyEvent[],
+) {
   const revisions = [...Map.groupBy(events, ({ kv }) => kv.modRevision)];
   const timesMs = await cluster.times.of(revisions.map(([revision]) => revision));
   for (const [at, [, some]] of revisions.entries()) sink.add(writesOf(some, timesMs[at] ?? 0));

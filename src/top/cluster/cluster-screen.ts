@@ -4,7 +4,7 @@ import { inContext } from "../../cli/contexts/suggested-commands.ts";
 import type { Client } from "../../client/index.ts";
 import type { DoctorFinding } from "../../doctor/diagnosis/index.ts";
 import type { ClusterState, Figures, MemberState, Weight } from "../../doctor/facts/index.ts";
-import { type Change, memberChange, type Power } from "../changes.ts";
+import { type Action, memberChange, type Power } from "../actions.ts";
 import { ListCursor } from "../list-cursor.ts";
 import {
   BESIDE_COLUMNS,
@@ -125,7 +125,7 @@ export class ClusterScreen implements Screen {
     ];
   }
 
-  change(key: Key): Change | undefined {
+  change(key: Key): Action | undefined {
     const chosen = this.#state.members[this.#cursor.at];
     if (key === "x") return chosen && this.#power?.(chosen.name);
     return chosen && memberChange(key, chosen, this.#state, this.#clientOf);

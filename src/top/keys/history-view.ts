@@ -11,10 +11,11 @@ import { prepareKeyUndo } from "../../recovery/revert/index.ts";
 import { LEASE_EXPIRED, LOCK } from "../../recovery/undo/step.ts";
 import { CHANGED } from "../../recovery/undo/write-plan.ts";
 import { type Access, CALL_MS, callOptions, type KeyRange } from "../access.ts";
-import type { Change } from "../changes.ts";
+import type { Action } from "../actions.ts";
 import { ListCursor } from "../list-cursor.ts";
 import { type Row, row, type Size, type Span, sideBySide } from "../row.ts";
 import type { Hint } from "../screen.ts";
+import { Scroller } from "../scroller.ts";
 import type { Key } from "../terminal/keys.ts";
 import { bytesText, countText, endOf, escapeForTerminal, fitLeft, fitRight } from "../text.ts";
 import { recentVersions, type Version } from "./recent-versions.ts";
@@ -25,11 +26,6 @@ const LIST_WIDTH = 34;
 /** The additional columns for the time of a version. */
 const TIME_WIDTH = 13;
 const CURSOR_WIDTH = 3;
-/** The keys that scroll a difference by half its height, with their directions. */
-const SCROLLING: ReadonlyMap<Key, number> = new Map([
-  ["J", 1],
-  ["K", -1],
-]);
 
 /** The values before and after a version. */
 interface Values {
@@ -50,8 +46,7 @@ export class HistoryView {
   #unreadBefore = 0;
   #note = "reading";
   #view = FOLDED;
-  /** The first visible row of the difference, and the number of rows that do not fit. */
-  #scroll = { first: 0, overflow: 0, height: 1 };
+  readonly #scroller = new Scroller();
   #reading: Version | undefined;
   #values: Values | undefined;
   #drawn: { readonly of: Values; readonly width: number; readonly rows: Row[] } | undefined;
@@ -89,28 +84,14 @@ export class HistoryView {
 
   press(key: Key): void {
     const view = viewAfter(this.#view, key);
-    const { first, overflow, height } = this.#scroll;
-    const direction = SCROLLING.get(key);
     if (view !== undefined) {
       this.#view = view;
       this.#drawn = undefined;
-    } else if (direction === undefined) this.#cursor.press(key, this.#versions.length);
-    else
-      this.#scroll.first = Math.max(
-        Math.min(first + direction * Math.ceil(height / 2), overflow),
-        0,
-      );
+    } else if (!this.#scroller.press(key)) this.#cursor.press(key, this.#versions.length);
   }
 
   hints(): readonly Hint[] {
-    const scrolling: Hint[] = [
-      ["J", "scroll down"],
-      ["K", "up"],
-    ];
-    return [
-      ...(this.#scroll.overflow > 0 ? scrolling : []),
-      ...viewHints(this.#view, this.#values?.omittable),
-    ];
+    return [...this.#scroller.hints(), ...viewHints(this.#view, this.#values?.omittable)];
   }
 
   changeHints(): readonly Hint[] {
@@ -124,7 +105,7 @@ export class HistoryView {
   }
 
   /** Gives the key of the chosen version that value again. */
-  change(): Change | undefined {
+  change(): Action | undefined {
     const chosen = this.#chosen;
     const latest = chosen && this.#newestOf(chosen);
     if (chosen === undefined || latest === undefined) return undefined;
@@ -182,7 +163,7 @@ export class HistoryView {
         : [{ text: factsOf(version) }];
       return [{ text: time }, ...facts];
     });
-    const right = this.#inSight(this.#difference(chosen, columns - width - 2), height);
+    const right = this.#scroller.inSight(this.#difference(chosen, columns - width - 2), height);
     const compacted = `; revisions before ${countText(this.#oldest)} were compacted`;
     return [
       title,
@@ -212,16 +193,6 @@ export class HistoryView {
       { text: mark, color },
       { text: ` ${endOf(name, columns - start.length - 2)}` },
     ];
-  }
-
-  /** The rows at the scroll position; the last one tells if more follow. */
-  #inSight(rows: readonly Row[], height: number): Row[] {
-    const overflow = Math.max(rows.length - height, 0);
-    const first = Math.min(this.#scroll.first, overflow);
-    this.#scroll = { first, overflow, height };
-    const seen = rows.slice(first, first + height);
-    const more = row(`@ ${countText(overflow - first + 1)} more rows`, { color: "cyan" });
-    return first < overflow ? seen.with(-1, more) : seen;
   }
 
   #difference(version: Version, width: number): readonly Row[] {

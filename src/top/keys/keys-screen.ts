@@ -5,7 +5,7 @@ import { equalBytes } from "../../base/bytes.ts";
 import { folderCut } from "../../base/folder-sizes.ts";
 import { prefixEnd } from "../../base/key-range.ts";
 import { type Access, ALL_KEYS, type KeyRange } from "../access.ts";
-import { type Change, deletion, edition } from "../changes.ts";
+import { type Action, deletion, edition } from "../actions.ts";
 import { BESIDE_COLUMNS, type Row, type Size, sideBySide } from "../row.ts";
 import type { Hint, Screen } from "../screen.ts";
 import { BACK, type Key, OPEN } from "../terminal/keys.ts";
@@ -147,7 +147,7 @@ export class KeysScreen implements Screen {
     ];
   }
 
-  change(key: Key): Change | undefined {
+  change(key: Key): Action | undefined {
     if (this.#history !== undefined) return this.#history.change();
     const subject = this.#changeable;
     return subject === undefined || key !== "d" ? undefined : deletion(this.#access, subject);

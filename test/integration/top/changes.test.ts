@@ -1,70 +1,51 @@
 // SPDX-License-Identifier: Apache-2.0
 // @module-tag slow
+//
+// The screen Changes, from the list to a finished undo, in a terminal of tmux.
 
-import { expect, onTestFinished, test, vi } from "vitest";
-import type { Client } from "../../../src/client/index.ts";
-import { furtherScreens } from "../../../src/top/run.ts";
-import { Top } from "../../../src/top/top.ts";
-import { FakeCluster } from "./fake-cluster.ts";
-import { idOf, wellCluster } from "./sample-cluster.ts";
-import { TerminalScreen } from "./terminal-screen.ts";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { RecordedCluster } from "../../interop/backup/recorded-cluster.ts";
+import { etcdxCommand } from "../../support/harness/server-command.ts";
+import { Tmux } from "./drive/tmux.ts";
 
-function start(allowsChanges: boolean) {
-  const cluster = new FakeCluster({ greeting: "hello" });
-  const top = new Top({
-    state: wellCluster(),
-    round: () => Promise.resolve(),
-    screens: (changed) => furtherScreens(cluster.access(changed)),
-    allowsChanges,
-    // Only `call` is used.
-    clientOf: () => ({ call: cluster.call }) as unknown as Client,
-  });
-  const screen = new TerminalScreen(top, { columns: 80, rows: 24 });
-  onTestFinished(() => screen.close());
-  const play = screen.play.bind(screen);
-  return { cluster, play };
-}
+const ROOT = join(import.meta.dirname, "../../..");
 
-const greeting = Buffer.from("greeting");
+test("a change is found in the archive, and the picked parts are reverted", {
+  timeout: 180_000,
+}, async () => {
+  const recorded = await RecordedCluster.create([etcdxCommand()]);
+  const value = (key: string) => recorded.ctl("get", key, "--print-value-only");
+  for (const key of ["/app/db", "/app/port"]) await recorded.put(key, "good");
+  await recorded.start();
+  await recorded.put("/app/db", "wrong\x1b[2J");
+  await recorded.put("/app/port", "wanted");
+  await recorded.restorable();
+  await recorded.compact();
 
-test("a key is deleted when the answer is yes", async () => {
-  const { cluster, play } = start(true);
-  await play("2", "> greeting");
-  await play("d", "Delete greeting?");
-  await play("n", "q quit");
-  // A question cannot be answered before it is on the screen.
-  await play("dy", "Delete greeting?");
-  expect(cluster.changes).toEqual([]);
-  await play("y", "deleted greeting");
-  expect(cluster.changes).toEqual([{ key: greeting }]);
-});
+  const tmux = new Tmux({ columns: 80, rows: 24 }, ROOT);
+  onTestFinished(() => tmux.close());
+  const flags = `${recorded.connection} --from ${recorded.backups} --allow-changes`;
+  tmux.command(`bin/etcdx top ${flags}; echo "code $?"`);
+  await tmux.until("HEALTHY");
+  tmux.type("7");
+  await tmux.until("changed /app/db and /app/port");
+  await recorded.put("/late/key", "v");
+  await tmux.until(/> .*created \/late\/key/);
 
-test("a key opens in the editor with its value, and keeps its lease", async () => {
-  vi.stubEnv("VISUAL", "sed -i s/hello/bye/");
-  const { cluster, play } = start(true);
-  await play("2", "> greeting");
-  await play("e", "updated greeting");
-  const requestPut = { key: greeting, value: Buffer.from("bye"), ignoreLease: true };
-  expect(cluster.changes).toMatchObject([
-    { compare: [{ modRevision: 2 }], success: [{ requestPut }] },
-  ]);
-  vi.stubEnv("VISUAL", "true");
-  await play("e", "no changes");
-  vi.unstubAllEnvs();
-});
+  tmux.type("/app/port changed\r");
+  await tmux.until(/1 change with app\/port changed.*- good\n \+ wrong\\x1b\[2J\n/s);
+  tmux.type("u");
+  await tmux.until(/\[x\].*changed \/app\/db\n.*\[x\].*changed \/app\/port\n.*Plan: 2 to restore/s);
+  tmux.type("jx");
+  await tmux.until(/\[ \].*changed \/app\/port\n.*Plan: 1 to restore/s);
+  tmux.type("w");
+  await tmux.until("Write 1 key?");
+  expect(await value("/app/db")).toContain("wrong");
+  tmux.type("y");
+  await tmux.until(/Done: 1 restored.*To take this back: etcdx undo --revisions \d+/s);
+  expect([await value("/app/db"), await value("/app/port")]).toEqual(["good\n", "wanted\n"]);
 
-test("the leadership moves to another member", async () => {
-  const { cluster, play } = start(true);
-  await play("j", "> n2");
-  await play("jm", "Transfer leadership from n2 to n3?");
-  await play("y", "n3 is the leader");
-  expect(cluster.changes).toEqual([{ targetID: idOf(3) }]);
-});
-
-test("nothing changes where that was not allowed", async () => {
-  const { cluster, play } = start(false);
-  await play("2", "> greeting");
-  await play("d", "start top with --allow-changes");
-  await play("yey?", "KEYS");
-  expect(cluster.changes).toEqual([]);
+  tmux.type("q");
+  expect(await tmux.until("code 0")).toMatch(/^Done: 1 restored.*\nTo take this back/);
 });

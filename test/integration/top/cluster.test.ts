@@ -7,14 +7,15 @@ import { SIZE_MIN } from "../../../src/top/frame.ts";
 import type { Size } from "../../../src/top/row.ts";
 import { furtherScreens } from "../../../src/top/run.ts";
 import { Top } from "../../../src/top/top.ts";
-import { FakeCluster } from "./fake-cluster.ts";
+import { FakeCluster, HISTORY } from "./fake-cluster.ts";
 import { degradedCluster, idOf, NOW_MS, START_MS, status, wellCluster } from "./sample-cluster.ts";
 import { TerminalScreen } from "./terminal-screen.ts";
 
 const usual: Size = { columns: 80, rows: 24 };
 
 function show(state: ClusterState, size: Size): TerminalScreen {
-  const screens = (changed: () => void) => furtherScreens(new FakeCluster({}).access(changed));
+  const screens = (changed: () => void) =>
+    furtherScreens(new FakeCluster({}).access(changed), HISTORY);
   const top = new Top({ state, round: () => Promise.resolve(), screens, now: () => NOW_MS });
   const screen = new TerminalScreen(top, size);
   onTestFinished(() => screen.close());

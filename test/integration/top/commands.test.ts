@@ -5,13 +5,13 @@ import { expect, onTestFinished, test } from "vitest";
 import { furtherScreens } from "../../../src/top/run.ts";
 import { MOUSE_OFF, MOUSE_ON } from "../../../src/top/terminal/mouse.ts";
 import { Top } from "../../../src/top/top.ts";
-import { FakeCluster } from "./fake-cluster.ts";
+import { FakeCluster, HISTORY } from "./fake-cluster.ts";
 import { wellCluster } from "./sample-cluster.ts";
 import { TerminalScreen } from "./terminal-screen.ts";
 
 function start(allowsChanges = false) {
   const cluster = new FakeCluster({ greeting: "hello", other: "world" });
-  const screens = (changed: () => void) => furtherScreens(cluster.access(changed));
+  const screens = (changed: () => void) => furtherScreens(cluster.access(changed), HISTORY);
   const round = () => Promise.resolve();
   const top = new Top({ state: wellCluster(), round, screens, allowsChanges });
   const screen = new TerminalScreen(top, { columns: 80, rows: 24 });
@@ -43,7 +43,7 @@ test("a banner omits its label if the text would not fit beside it", () => {
   const top = new Top({
     state: wellCluster(),
     round: () => Promise.resolve(),
-    screens: (changed) => furtherScreens(new FakeCluster({}).access(changed)),
+    screens: (changed) => furtherScreens(new FakeCluster({}).access(changed), HISTORY),
     banner: { label, text, command: () => ["L", "load", () => {}] },
   });
   const shown = (columns: number): string => JSON.stringify(top.rows({ columns, rows: 24 }));

@@ -25,6 +25,7 @@ import { GrpcCode, rpcErrors } from "../../../src/api/rpc-errors.ts";
 import { compareBytes } from "../../../src/base/bytes.ts";
 import { type Client, RpcError } from "../../../src/client/index.ts";
 import type { Access } from "../../../src/top/access.ts";
+import type { HistorySettings } from "../../../src/top/changes/history-access.ts";
 import { sampleLoad } from "./sample-load.ts";
 
 const UNKNOWN_SERVICE = new RpcError(GrpcCode.unimplemented, "unknown service etcdx.Activity");
@@ -187,3 +188,8 @@ function streamingClient(
   };
   return client as unknown as Client;
 }
+
+export const HISTORY: HistorySettings = {
+  since: { kind: "revision", revision: 1 },
+  command: (words) => `etcdx ${words}`,
+};

@@ -7,6 +7,7 @@ import { Client } from "../../../src/library/client.ts";
 import { startEtcd } from "../../../src/library/embed.ts";
 import { furtherScreens } from "../../../src/top/run.ts";
 import { Top } from "../../../src/top/top.ts";
+import { HISTORY } from "./fake-cluster.ts";
 import { storedObject } from "./kubernetes-object.ts";
 import { wellCluster } from "./sample-cluster.ts";
 import { TerminalScreen } from "./terminal-screen.ts";
@@ -20,7 +21,7 @@ async function start() {
   const top = new Top({
     state: wellCluster(),
     round: () => Promise.resolve(),
-    screens: (changed) => furtherScreens({ ...access, changed }),
+    screens: (changed) => furtherScreens({ ...access, changed }, HISTORY),
     allowsChanges: true,
   });
   const screen = new TerminalScreen(top, { columns: 80, rows: 24 });

@@ -13,7 +13,7 @@ import {
 } from "../../../src/top/row.ts";
 import { furtherScreens } from "../../../src/top/run.ts";
 import { Top } from "../../../src/top/top.ts";
-import { FakeCluster } from "./fake-cluster.ts";
+import { FakeCluster, HISTORY } from "./fake-cluster.ts";
 import { pictureOf } from "./picture.ts";
 import { sampleChanges } from "./sample-changes.ts";
 import { degradedCluster, NOW_MS } from "./sample-cluster.ts";
@@ -74,7 +74,7 @@ async function show(size: Size, steps: readonly Step[]) {
   const top = new Top({
     state: degradedCluster(),
     round: () => Promise.resolve(),
-    screens: (changed) => furtherScreens(cluster.access(changed)),
+    screens: (changed) => furtherScreens(cluster.access(changed), HISTORY),
   });
   const screen = new TerminalScreen(top, size);
   onTestFinished(() => screen.close());

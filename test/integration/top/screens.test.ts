@@ -10,7 +10,7 @@ import { furtherScreens } from "../../../src/top/run.ts";
 import { Top } from "../../../src/top/top.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
-import { FakeCluster, keyValue } from "./fake-cluster.ts";
+import { FakeCluster, HISTORY, keyValue } from "./fake-cluster.ts";
 import { wellCluster } from "./sample-cluster.ts";
 import { TerminalScreen } from "./terminal-screen.ts";
 
@@ -28,7 +28,7 @@ const sample = new FakeCluster({
 });
 
 function show(cluster: FakeCluster, size = usual, allowsChanges = false): TerminalScreen {
-  const screens = (changed: () => void) => furtherScreens(cluster.access(changed));
+  const screens = (changed: () => void) => furtherScreens(cluster.access(changed), HISTORY);
   const round = () => Promise.resolve();
   const top = new Top({ state: wellCluster(), round, screens, allowsChanges });
   const screen = new TerminalScreen(top, size);

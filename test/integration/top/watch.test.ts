@@ -10,6 +10,7 @@ import { furtherScreens } from "../../../src/top/run.ts";
 import { Top } from "../../../src/top/top.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
+import { HISTORY } from "./fake-cluster.ts";
 import { TerminalScreen } from "./terminal-screen.ts";
 
 test("a watch shows each change, and makes the cluster write nothing", async () => {
@@ -29,7 +30,7 @@ test("a watch shows each change, and makes the cluster write nothing", async () 
     connect: () => poll.connect(),
     username: undefined,
   };
-  const screens = (changed: () => void) => furtherScreens({ ...access, changed });
+  const screens = (changed: () => void) => furtherScreens({ ...access, changed }, HISTORY);
   const top = new Top({ state, round: () => poll.round(), screens });
   const screen = new TerminalScreen(top, { columns: 80, rows: 24 });
   onTestFinished(() => screen.close());

@@ -11,7 +11,7 @@ import { openSession, type Session } from "../../../cli/connect.ts";
 import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { periodEnd, periodStart } from "../../../cli/flags/recovery-flags.ts";
 import { auditIndex } from "../../../cli/keys/audit-logs.ts";
-import { alignedRows, timeText } from "../../../cli/keys/change-rows.ts";
+import { alignedRows, CHANGE_TITLES, cellsOf, timeText } from "../../../cli/keys/change-rows.ts";
 import { archivedWrites, readableRange, withWrites } from "../../../cli/keys/open-writes.ts";
 import { Records } from "../../../cli/keys/records.ts";
 import { commandFor } from "../../../cli/keys/undo-query.ts";
@@ -25,7 +25,6 @@ import { type WriteSources, writesIn } from "../../../recovery/changes/read-writ
 import { whatOf, whereOf } from "../../../recovery/changes/summary.ts";
 
 const FILTERS = ["since", "until", "namespace", "kind", "by", "all", "limit"];
-const TITLES = ["CHANGE", "TIME", "BY", "WHERE", "WHAT"];
 /** The rows of a window that the titles, the notes below the list and the prompt need. */
 const OTHER_ROWS = 8;
 
@@ -131,7 +130,7 @@ function printList(call: Call, session: Session, records: Records, list: ChangeL
   const rows = lines.map((line) =>
     "text" in line ? ["--", timeText(line.unixMs, true), line.text] : cellsOf(line),
   );
-  const [titles = "", ...texts] = alignedRows([TITLES, ...rows], size?.columns);
+  const [titles = "", ...texts] = alignedRows([CHANGE_TITLES, ...rows], size?.columns);
   const none = `No changes${positional.map((word) => ` of ${printable(word)}`).join("")}.
 `;
   records.tell([lines.length > 0 ? titles : none]);
@@ -190,13 +189,6 @@ function undoCommand(call: Call, session: Session, id: string): string {
     `undo --change ${id}`,
     prefix === "" ? [] : ["--prefix"],
     prefix || undefined,
-  );
-}
-
-function cellsOf(change: Change): string[] {
-  const { id, unixMs, isTimeExact, by } = change;
-  return [id, timeText(unixMs, isTimeExact), by || "-", whereOf(change), whatOf(change)].map(
-    printable,
   );
 }
 

@@ -11,6 +11,7 @@ import { commandDeadline, durationMs, openSession } from "../../../cli/connect.t
 import {
   CONNECTION_FLAGS,
   connectionVariables,
+  overridingVariable,
   withoutConnection,
 } from "../../../cli/contexts/connection-source.ts";
 import { ContextStore } from "../../../cli/contexts/context-store.ts";
@@ -36,7 +37,7 @@ export const contextAdd = command({
   words: ["context", "add"],
   summary: "Tests a connection, and saves it as a context",
   description:
-    "Tests a connection, and saves it as a context.\n\n" +
+    "Tests a connection, and saves it as a context. The first context becomes the current one.\n\n" +
     "The connection is that of the flags, or without any, that of the ETCDCTL_ variables. The context\n" +
     "keeps the endpoints, the paths of the certificates, the user, and the dial and command timeouts.",
   examples: [
@@ -90,7 +91,9 @@ async function run(call: Call): Promise<number> {
   const records = await Records.open(call, session.format);
   const settings = settingsOf(call, session.options);
   if (values.bool("check")) await checkConnection(call, session.options);
+  const isFirst = store.names().length === 0;
   store.save(name, settings);
+  if (isFirst && overridingVariable(call.environment, name) === undefined) store.use(name);
   const shown = shownContext(store, name);
   const next = `Use it with --context ${name}, or by default after: etcdx ctl context use ${name}\n`;
   const { endpoints, "discovery-srv": domain }: Record<string, unknown> = shown;
@@ -101,7 +104,7 @@ async function run(call: Call): Promise<number> {
     () => [
       `Context ${name} saved${asked ? ", without the password (see --store-password)" : ""}\n`,
       `It connects to ${fieldText(target)}\n`,
-      shown.current ? "" : next,
+      shown.current ? "It is the current context, for all shells and scripts of this user\n" : next,
     ],
   );
   records.flush();

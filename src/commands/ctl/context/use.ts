@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../../cli/command.ts";
-import { connectionVariables } from "../../../cli/contexts/connection-source.ts";
+import { overridingVariable } from "../../../cli/contexts/connection-source.ts";
 import { ContextStore } from "../../../cli/contexts/context-store.ts";
 import { forceFlag } from "../../../cli/failures/command-reporter.ts";
 import { badArguments } from "../../../cli/failures/exit-code.ts";
@@ -39,11 +39,4 @@ function run(call: Call): Promise<number> {
       () => [name === undefined ? "No context is current\n" : `The current context is ${name}\n`],
     );
   });
-}
-
-function overridingVariable(environment: Call["environment"], name: string | undefined) {
-  const named = environment["ETCDCTL_CONTEXT"];
-  if (named) return named === name ? undefined : "ETCDCTL_CONTEXT";
-  // A password alone is that of the context's user.
-  return name && connectionVariables(environment).find((each) => each !== "ETCDCTL_PASSWORD");
 }

@@ -3,27 +3,20 @@
 // Shows the parts that one command may have made, and lets the user choose among them.
 
 import { counted } from "../../../base/counted.ts";
-import { printable } from "../../../base/terminal-text.ts";
 import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
-import { alignedRows, timeText } from "../../../cli/keys/change-rows.ts";
+import { alignedRows, CHANGE_TITLES, partCells } from "../../../cli/keys/change-rows.ts";
 import type { Part } from "../../../recovery/changes/parts.ts";
-import { whatOf, whereOf } from "../../../recovery/changes/summary.ts";
 import type { PlanRun } from "./run-plan.ts";
 
-const TITLES = ["PART", "CHANGE", "TIME", "BY", "WHERE", "WHAT"];
+const TITLES = ["PART", ...CHANGE_TITLES];
 /** A refusal has the command of this many parts. */
 const COMMANDS_MAX = 40;
 
-const describe = ({ change, effects }: Part): string =>
-  printable(whatOf({ effects, isOfKubernetes: change.isOfKubernetes, author: change.author }));
-
 export function partsTable(parts: readonly Part[], chosen: ReadonlySet<Part>): string {
-  const rows = parts.map((part, at) => {
-    const { id, unixMs, isTimeExact, by } = part.change;
-    const number = `[${chosen.has(part) ? "x" : " "}] ${at + 1}`;
-    const cells = [number, id, timeText(unixMs, isTimeExact), by || "-", whereOf(part.change)];
-    return [...cells.map(printable), describe(part)];
-  });
+  const rows = parts.map((part, at) => [
+    `[${chosen.has(part) ? "x" : " "}] ${at + 1}`,
+    ...partCells(part),
+  ]);
   const title =
     "etcd does not record which of these one command has made. The plan reverts each [x]:";
   return [`${title}\n`, ...alignedRows([TITLES, ...rows])].join("");
@@ -76,7 +69,9 @@ export function uncertaintyText(
   return [
     `etcd does not record whether one command has made these ${counted(parts.length, "part")}. ` +
       "Choose on a terminal without --yes, or revert those that you mean:",
-    ...parts.slice(0, COMMANDS_MAX).map((part) => `  ${describe(part)}: ${commandOf([part])}`),
+    ...parts
+      .slice(0, COMMANDS_MAX)
+      .map((part) => `  ${partCells(part).at(-1)}: ${commandOf([part])}`),
     ...(more > 0 ? [`  and ${more} more`] : []),
     ...(named.length < parts.length ? [`  as listed: ${commandOf(named)}`] : []),
     `  all of them: ${commandOf(parts)}`,

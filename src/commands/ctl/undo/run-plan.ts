@@ -4,10 +4,10 @@
 
 import { KVService } from "../../../api/gen/etcdserverpb.ts";
 import { bytesOf } from "../../../base/binary-string.ts";
-import { counted } from "../../../base/counted.ts";
 import type { Call } from "../../../cli/command.ts";
 import type { Session } from "../../../cli/connect.ts";
 import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
+import { DONE, lineOf, questionOf, shortfalls, totals } from "../../../cli/keys/plan-text.ts";
 import type { Records } from "../../../cli/keys/records.ts";
 import { commandFor } from "../../../cli/keys/undo-query.ts";
 import { isConfirmed } from "../../../cli/terminal/confirmation.ts";
@@ -15,10 +15,9 @@ import { catchStopSignals } from "../../../cli/terminal/stop-signals.ts";
 import { differenceText, showsDifferences } from "../../../cli/values/difference-text.ts";
 import { revisionsText } from "../../../recovery/changes/change.ts";
 import { applyUndo, type UndoPlan } from "../../../recovery/revert/index.ts";
-import { subjectOf } from "../../../recovery/undo/conflict.ts";
 import { isWrite, keepsMistake, LOCK, type Step } from "../../../recovery/undo/step.ts";
 import { type Cluster, callOptions } from "../../../recovery/undo/undo-request.ts";
-import { LEASE_DENIED, type Written } from "../../../recovery/undo/write-plan.ts";
+import type { Written } from "../../../recovery/undo/write-plan.ts";
 
 /** The preview has the changed lines of this many keys, and of each at most this many. */
 const SHOWN = { keys: 20, changedLines: 40, wholeValueLines: 5 };
@@ -28,28 +27,6 @@ export interface PlanRun {
   readonly session: Session;
   readonly cluster: Cluster;
   readonly records: Records;
-}
-
-/** Such as `2 to restore, 0 to delete, 1 to keep, 0 to skip`. */
-export function totals(
-  steps: readonly Step[],
-  words = ["to restore", "to delete", "to keep", "to skip"],
-): string {
-  const count = (action: string): number => steps.filter((step) => step.action === action).length;
-  const conflicts = count("conflict") > 0 ? [counted(count("conflict"), "conflict")] : [];
-  const sums = ["restore", "delete", "keep", "skip"].map(
-    (each, at) => `${count(each)} ${words[at]}`,
-  );
-  return [...sums, ...conflicts].join(", ");
-}
-
-function lineOf(step: Step) {
-  const { action, reason } = step;
-  return [
-    `${action} `.padEnd(8),
-    bytesOf(subjectOf(step)),
-    reason === undefined ? "\n" : ` (${reason})\n`,
-  ];
 }
 
 /** @param summary the lines that end the preview */
@@ -100,11 +77,6 @@ export function refuseUnlessForced(
   call.reporter.refuseUnlessForced(...all);
 }
 
-/** The question before the writes, such as `Write 3 keys?`. */
-export function questionOf({ steps }: UndoPlan): string {
-  return `Write ${counted(steps.filter(isWrite).length, "key")}?`;
-}
-
 /** @throws {CommandFailure} unless the user agrees, or nothing will be written */
 export function confirm({ call: { values, terminal }, session }: PlanRun, plan: UndoPlan): void {
   if (values.bool("yes") || values.bool("dry-run") || !plan.steps.some(isWrite)) return;
@@ -121,12 +93,7 @@ export async function runPlan(run: PlanRun, plan: UndoPlan): Promise<readonly St
   const { steps, omissions } =
     isDryRun || !plan.steps.some(isWrite) ? { ...plan, omissions: [] } : await write(run, plan);
   writeRecords(run.records, steps, isDryRun);
-  for (const text of [...omissions, ...plan.relapses, ...steps.flatMap((it) => it.omission ?? [])])
-    reporter.reportIncomplete(text);
-  if (steps.some(({ reason }) => reason === LEASE_DENIED))
-    reporter.reportIncomplete(
-      "some keys with leases were skipped: permission denied; repeat this as root",
-    );
+  for (const text of shortfalls(plan, { steps, omissions })) reporter.reportIncomplete(text);
   return steps;
 }
 
@@ -154,7 +121,7 @@ function showWritten(run: PlanRun, plan: UndoPlan, { steps, failure }: Written):
   }
   for (const [at, step] of steps.entries())
     if (step.action !== plan.steps[at]?.action) records.tell(lineOf(step));
-  records.tell([`Done: ${totals(steps, ["restored", "deleted", "kept", "skipped"])}\n`, rollback]);
+  records.tell([`Done: ${totals(steps, DONE)}\n`, rollback]);
   records.flush();
 }
 

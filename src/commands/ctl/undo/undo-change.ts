@@ -10,6 +10,7 @@ import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { selectionOf } from "../../../cli/flags/selection-flags.ts";
 import { auditIndex } from "../../../cli/keys/audit-logs.ts";
 import { readableRange, withWrites } from "../../../cli/keys/open-writes.ts";
+import { questionOf, totals } from "../../../cli/keys/plan-text.ts";
 import { Records } from "../../../cli/keys/records.ts";
 import {
   commandFor,
@@ -36,15 +37,7 @@ import { shown } from "../../../recovery/undo/conflict.ts";
 import type { Selection } from "../../../recovery/undo/selection.ts";
 import { CHANGED } from "../../../recovery/undo/write-plan.ts";
 import { askForParts, partsTable, uncertaintyText } from "./choose-parts.ts";
-import {
-  confirm,
-  type PlanRun,
-  questionOf,
-  refuseUnlessForced,
-  runPlan,
-  showPlan,
-  totals,
-} from "./run-plan.ts";
+import { confirm, type PlanRun, refuseUnlessForced, runPlan, showPlan } from "./run-plan.ts";
 
 interface ChangeRun extends PlanRun {
   readonly undo: ChangeUndo;

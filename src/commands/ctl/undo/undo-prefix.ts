@@ -5,6 +5,7 @@ import type { Call } from "../../../cli/command.ts";
 import { openSession } from "../../../cli/connect.ts";
 import { ExitCode } from "../../../cli/failures/exit-code.ts";
 import { withWrites } from "../../../cli/keys/open-writes.ts";
+import { totals } from "../../../cli/keys/plan-text.ts";
 import { Records } from "../../../cli/keys/records.ts";
 import { periodCommands, wantedUndo } from "../../../cli/keys/undo-query.ts";
 import { readingOptions } from "../../../recovery/history/cluster-source.ts";
@@ -12,7 +13,7 @@ import type { HistorySources } from "../../../recovery/history/joined-history.ts
 import { type PeriodUndoPlan, preparePeriodUndo } from "../../../recovery/revert/index.ts";
 import { isWrite } from "../../../recovery/undo/step.ts";
 import type { PeriodUndo } from "../../../recovery/undo/undo-request.ts";
-import { confirm, refuseUnlessForced, runPlan, showPlan, totals } from "./run-plan.ts";
+import { confirm, refuseUnlessForced, runPlan, showPlan } from "./run-plan.ts";
 
 /** `undo --prefix`: previews, asks, and then writes each key if it has not changed since. */
 export async function undoPrefix(call: Call, prefix: string): Promise<number> {

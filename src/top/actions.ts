@@ -20,7 +20,7 @@ import { escapeForTerminal, isReadable } from "./text.ts";
 const DEFRAGMENT_MS = 10 * 60_000;
 
 /** A change of the cluster that needs confirmation. */
-export interface Change {
+export interface Action {
   /** The question that describes the change. */
   readonly question: string;
   /** Makes the change, and returns a message about the result. */
@@ -28,7 +28,7 @@ export interface Change {
 }
 
 /** What `x` does to the process of a member, by the member's name. */
-export type Power = (name: string) => Change | undefined;
+export type Power = (name: string) => Action | undefined;
 
 /**
  * The change for a key on a member: `m` makes it the leader, `d` defragments it, `a` disarms its
@@ -39,7 +39,7 @@ export function memberChange(
   member: MemberState,
   state: ClusterState,
   clientOf: (id: bigint) => Client | undefined,
-): Change | undefined {
+): Action | undefined {
   const { id, name } = member;
   const call: Client["call"] = (method, request, options) => {
     // Only the leader can transfer the leadership, and a member defragments only itself.
@@ -74,7 +74,7 @@ export function memberChange(
 }
 
 /** Deletes a key. */
-export function deletion({ call }: Access, key: Uint8Array): Change {
+export function deletion({ call }: Access, key: Uint8Array): Action {
   const run = async (): Promise<string> => {
     const { deleted } = await call(KVService.deleteRange, { key }, callOptions());
     return deleted === 0
