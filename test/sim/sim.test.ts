@@ -13,6 +13,7 @@ import type { Fault } from "./faults.ts";
 import { mutatedFiles } from "./mutated-files.ts";
 import { MUTATIONS } from "./mutations.ts";
 import { shrink } from "./shrink.ts";
+import { DEFAULTS_BY_NAME } from "./tuning.ts";
 import { simulate } from "./world.ts";
 
 /** The gate runs 500. */
@@ -36,6 +37,12 @@ test(
   },
   BATCH_TIMEOUT_MS,
 );
+
+test("a snapshot and a late append in one turn are not taken for another log", SLOW, async () => {
+  expect(
+    (await simulate({ seed: 574, tuning: { ...DEFAULTS_BY_NAME["etcd"] } })).failure,
+  ).toBeUndefined();
+});
 
 test("the same seed gives the same transcript, byte for byte", SLOW, async () => {
   const first = await simulate({ seed: 3, trace: true });
