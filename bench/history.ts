@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // What our commands cost a member of etcd with a long history, and how fast an archive is read.
 
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { KVService } from "../src/api/gen/etcdserverpb.ts";
@@ -30,6 +33,10 @@ const PROBE_PAUSE_MS = 20;
 const HOUR_FACTOR = 3.6;
 /** Kubernetes compacts every five minutes. */
 const COMPACTIONS_PER_HOUR = 12;
+/** With the default of `--keys`, the base has 1 GB. */
+const BASE_VALUE_BYTES = 10_000;
+/** At the benchmark's rate, a segment then has about as many writes as one of 10 s in a real cluster. */
+const SEGMENT_MS = 200;
 const ARCHIVE_WAIT_MS = 120_000;
 const EVENTS = "etcd_debugging_mvcc_events_total";
 
@@ -38,11 +45,11 @@ export const listHistory = () => [
   { name: "history-archive", text: "history KEY --from, over one and ten hours of writes" },
   {
     name: "history-changes",
-    text: "changes and undo --change, over an hour of Kubernetes' writes",
+    text: "changes and undo, over an hour and a day of Kubernetes' writes",
   },
 ];
 
-export const historySeconds = (): number => 600;
+export const historySeconds = (): number => 3000;
 
 const etcdx = (line: string): string[] => [...etcdxCommand().words.slice(0, 2), ...line.split(" ")];
 const count = (value: number): string => Math.round(value).toLocaleString("en-US");
@@ -148,45 +155,60 @@ async function costTable(options: Options): Promise<string> {
   return `${conditions}; one run with ${VERSION_AND_MACHINE}.\n\n${table(head, rows)}`;
 }
 
-/** The archive has an hour of a control plane's routine writes, which follow a delete. */
+/** `etcdx backup` records a control plane's routine writes, which follow a delete. */
 async function changesTable(options: Options): Promise<string> {
   await using cleanup = new AsyncDisposableStack();
   const directory = newDirectory(options.parentDir, cleanup);
-  const backups = join(directory, "backups");
-  const cluster = await TestCluster.start([etcdxCommand()], directory, {
-    args: archiving(backups),
-  });
+  const backups = join(directory, "backup/backups");
+  const cluster = await TestCluster.start([genuineCommand() ?? etcdxCommand()], directory);
   cleanup.defer(() => cluster.dispose());
-  const client = new Client({ endpoints: cluster.endpoints });
+  const [endpoint = ""] = cluster.endpoints;
+  const client = new Client({ endpoints: [endpoint] });
   cleanup.defer(() => client.close());
+  const base = { prefix: "/base/", keys: options.keys, valueBytes: BASE_VALUE_BYTES };
+  await churn(endpoint, { ...base, puts: base.keys });
+  const recording = `backup --data-dir=${directory}/backup --archive-interval=${SEGMENT_MS}ms --backup-interval=24h`;
+  const [program = "", ...words] = etcdx(`${recording} --endpoints=${endpoint}`);
+  const recorder = spawn(program, words, { stdio: "ignore" });
+  const closed = once(recorder, "close");
+  cleanup.defer(async () => void (recorder.kill() && (await closed)));
   await awaitArchive(backups, 1, options.signal);
-  await client.call(KVService.put, { key: "/app/deleted", value: "v" });
-  const { header } = await client.call(KVService.deleteRange, { key: "/app/deleted" });
+
   const puts = Math.ceil((options.keys * HOUR_FACTOR) / COMPACTIONS_PER_HOUR);
-  let revision = 1;
-  for (let period = 0; period < COMPACTIONS_PER_HOUR; period++) {
-    const request = { revision };
-    revision = await writeRoutine(client, period * puts, puts);
-    await client.call(KVService.compact, request);
-  }
-  await awaitArchive(backups, revision, options.signal);
   const rows: Cells[] = [];
-  for (const line of ["changes", `undo --change ${header?.revision} --yes`]) {
-    const words = etcdx(`${line} --from ${backups} --endpoints=${cluster.endpoints}`);
-    const running = runProgram(words);
+  const measure = async (period: string, line: string, wanted: string): Promise<void> => {
+    await using file = await open(join(directory, "output"), "w");
+    const running = runProgram(
+      etcdx(`${line} --from ${backups} --endpoints=${endpoint}`),
+      undefined,
+      file.fd,
+    );
     const slowestMs = await slowestPutMs(client, running);
     const { millis, residentMegabytes } = await running;
-    rows.push([
-      `\`${line.split(" ")[0]}\``,
-      (millis / 1000).toFixed(1),
-      count(residentMegabytes),
-      count(slowestMs),
-    ]);
+    const output = await readFile(join(directory, "output"), "utf8");
+    if (!output.includes(wanted)) throw new Error(`${line} has not printed ${wanted}: ${output}`);
+    const figures = [(millis / 1000).toFixed(1), count(residentMegabytes), count(slowestMs)];
+    rows.push([`\`${line.split(" ")[0]}\``, period, ...figures]);
+  };
+  await client.call(KVService.put, { key: "/app/deleted", value: "v" });
+  const { header } = await client.call(KVService.deleteRange, { key: "/app/deleted" });
+  const list = `changes --since ${(header?.revision ?? 0) - 1}`;
+  for (let [period, revision] = [1, 1]; period <= 24 * COMPACTIONS_PER_HOUR; period++) {
+    const request = { revision };
+    revision = await writeRoutine(client, period * puts, puts);
+    await awaitArchive(backups, revision, options.signal);
+    if (request.revision > 1) await client.call(KVService.compact, request);
+    if (period !== COMPACTIONS_PER_HOUR) continue;
+    await measure("an hour", list, "deleted /app/deleted");
+    await measure(
+      "an hour",
+      `undo --revisions ${header?.revision} --dry-run`,
+      "restore /app/deleted",
+    );
   }
-  if ((await client.call(KVService.range, { key: "/app/deleted" })).count !== 1)
-    throw new Error("the undo has not brought the key back");
-  const conditions = `An archive with ${count(puts * COMPACTIONS_PER_HOUR)} routine writes of a control plane`;
-  return `${conditions}; one run with ${VERSION_AND_MACHINE}.\n\n${table(["", "seconds", "peak resident memory, MB", "slowest put, ms"], rows)}`;
+  await measure("a day", list, "deleted /app/deleted");
+  const conditions = `The archive of \`etcdx backup\`, with a base of ${count((base.keys * base.valueBytes) / 1e6)} MB and ${count(puts * COMPACTIONS_PER_HOUR)} routine writes of a control plane in each hour`;
+  return `${conditions}; one run with ${VERSION_AND_MACHINE}.\n\n${table(["", "period", "seconds", "peak resident memory, MB", "slowest put, ms"], rows)}`;
 }
 
 async function archiveTable(options: Options): Promise<string> {

@@ -10,7 +10,7 @@ import type { Part } from "../../recovery/changes/parts.ts";
 import { whatOf, whereOf } from "../../recovery/changes/summary.ts";
 
 /** Longer cells do not widen their column. */
-const COLUMN_MAX = 28;
+const COLUMN_MAX = 32;
 
 export const CHANGE_TITLES = ["CHANGE", "TIME", "BY", "WHERE", "WHAT"];
 

@@ -36,13 +36,6 @@ export {
   withWindows,
 } from "./chains.ts";
 export {
-  type ChangeDigest,
-  decodeChangeDigest,
-  encodeNote,
-  type Note,
-  withChangeDigest,
-} from "./change-digest.ts";
-export {
   conflictAmong,
   contradicts,
   endOf,

@@ -18,11 +18,10 @@ import {
   RECORDED_TERM_MIN,
   recordedData,
   revisionRequest,
-  withChangeDigest,
 } from "../../core/archive/index.ts";
 import { EntryType } from "../../core/raft/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
-import { archiveSegmentName, type SegmentFile } from "../files/index.ts";
+import { archiveSegmentName, type SegmentFile, withChangeDigest } from "../files/index.ts";
 import { ArchiveDigests } from "../history/archive-digests.ts";
 import type { ChosenTimeline } from "../read/choose-timeline.ts";
 import type { Target } from "../read/target.ts";

@@ -39,6 +39,13 @@ export {
   uploadName,
   writeRecord,
 } from "./backup-records.ts";
+export {
+  type ChangeDigest,
+  decodeChangeDigest,
+  encodeNote,
+  type Note,
+  withChangeDigest,
+} from "./change-digest.ts";
 export { compressionOf } from "./compression.ts";
 export {
   contradictedError,

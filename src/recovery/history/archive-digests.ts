@@ -16,18 +16,21 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { DiskError } from "../../base/contracts/disk.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import {
-  type ChangeDigest,
-  decodeChangeDigest,
   decodeSegmentHead,
   isRecordedTerm,
-  type Note,
   SegmentError,
   type TimeMark,
 } from "../../core/archive/index.ts";
 import type { WorkHooks } from "../../member/conversion/work-thread.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { createSha256 } from "../../platform/sha256.ts";
-import { ENCRYPTED_SUFFIX, type SegmentFile } from "../files/index.ts";
+import {
+  type ChangeDigest,
+  decodeChangeDigest,
+  ENCRYPTED_SUFFIX,
+  type Note,
+  type SegmentFile,
+} from "../files/index.ts";
 import type { ChainBase } from "../read/catalog.ts";
 import type { ArchiveSource } from "../read/choose-timeline.ts";
 import { plainBytes } from "../read/decryption.ts";

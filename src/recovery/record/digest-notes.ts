@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Makes the notes of `core/archive/change-digest.ts`. A watch with previous pairs would double the member's
+// Makes the notes of `files/change-digest.ts`. A watch with previous pairs would double the member's
 // work, so a hash recognizes a write of the status, and only the other writes need a read.
 
 import { type Event, Event_EventType, type KeyValue } from "../../api/gen/mvccpb.ts";
 import { binaryString } from "../../base/binary-string.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { RecentMap } from "../../base/recent-map.ts";
-import { encodeNote } from "../../core/archive/index.ts";
 import { differsOnlyInStatus, hashOutsideStatus } from "../../kubernetes/decode.ts";
 import { ROUTINE_KEYS } from "../../kubernetes/object-key.ts";
+import { encodeNote } from "../files/index.ts";
 import { HASHED_OBJECTS, NOTE_BUDGET, NOTED_EVENTS_MAX, PREVIOUS_LOOKUPS } from "./limits.ts";
 import type { Revision } from "./watch-batch.ts";
 

@@ -28,7 +28,6 @@ import {
   type TimelineId,
   type TimeMark,
   TimeMarks,
-  withChangeDigest,
 } from "../../core/archive/index.ts";
 import type { Entry } from "../../core/raft/index.ts";
 import { WalTail } from "../../core/wal/index.ts";
@@ -41,6 +40,7 @@ import {
   listArchive,
   type SegmentFile,
   snapshotMarkerDirectory,
+  withChangeDigest,
 } from "../files/index.ts";
 import { mayUpload, movedDirectory, pendingDirectory, spaceAdvice } from "./own-files.ts";
 import type { Retention } from "./retention.ts";

@@ -19,15 +19,16 @@ export interface Details {
   readonly omittable: Omittable;
 }
 
-/** The objects of a change with their differences. Those that a controller has deleted come last. */
+/** The objects of a change with their differences. Edits are short and come first, and what a controller has deleted last. */
 export function detailsOf(
   change: Change,
   changes: LiveChanges,
   view: View,
-  width: number,
+  { width, hasContext }: { readonly width: number; readonly hasContext: boolean },
 ): Details {
   const omittable = { isSecret: false, isManaged: false };
-  const order = ([name, { isCascade }]: [string, ChangeEffect]): string => `${+isCascade}${name}`;
+  const order = ([name, effect]: [string, ChangeEffect]): string =>
+    `${+effect.isCascade}${+(verbOf(effect) !== "changed")}${name}`;
   const effects = [...change.effects].filter(([, effect]) => verbOf(effect));
   effects.sort((a, b) => (order(a) < order(b) ? -1 : 1));
   const rows = effects.flatMap(([name, effect], at) => {
@@ -43,10 +44,9 @@ export function detailsOf(
     const own = omittableOf(key, values.after ?? values.before);
     omittable.isSecret ||= own.isSecret;
     omittable.isManaged ||= own.isManaged;
-    return [
-      row(title, { bold: true }),
-      ...differenceRows(valueDifference({ key, ...values }, view), width),
-    ];
+    const lines = valueDifference({ key, ...values }, view);
+    const shown = lines.filter(({ mark }) => hasContext || (mark !== " " && mark !== "@"));
+    return [row(title, { bold: true }), ...differenceRows(shown, width)];
   });
   return { rows, omittable };
 }

@@ -14,7 +14,7 @@ import { emptyRow, type Row, row, type Size } from "../row.ts";
 import type { Hint, Screen } from "../screen.ts";
 import { Scroller } from "../scroller.ts";
 import { BACK, type Key, OPEN } from "../terminal/keys.ts";
-import { escapeForTerminal, wrapWords } from "../text.ts";
+import { escapeForTerminal, fitLeft, wrapWords } from "../text.ts";
 import { type Details, detailsOf } from "./change-details.ts";
 import { ChangeFeed } from "./change-feed.ts";
 import type { HistorySettings } from "./history-access.ts";
@@ -150,9 +150,11 @@ export class ChangesScreen implements Screen {
         ...wrapped(line && "text" in line ? line.text : "", size).map((text) => row(text)),
       ];
     }
-    const [id, time, by, , what] = cellsOf(change);
+    const summary = cellsOf(change)
+      .filter((cell) => cell !== "-")
+      .join("  ");
     head.push(
-      ...wrapped(`${id}  ${time}  ${by}: ${what}`, size)
+      ...wrapped(summary, size)
         .slice(0, 2)
         .map((text) => row(text, { color: "cyan" })),
     );
@@ -212,7 +214,7 @@ export class ChangesScreen implements Screen {
     const cells = seen.map((line) =>
       "text" in line
         ? [timeText(line.unixMs, true), escapeForTerminal(line.text)]
-        : cellsOf(line).slice(1),
+        : shortCells(line, size),
     );
     const [titles = "", ...texts] = alignedRows([CHANGE_TITLES.slice(1), ...cells]);
     const rows = this.#cursor.rows(lines, height, (line) =>
@@ -223,11 +225,29 @@ export class ChangesScreen implements Screen {
 
   #detailsOf(change: Change, width: number): readonly Row[] {
     const changes = this.#feed?.changes;
-    const of = [change, change.writes, this.#view, width];
+    const of = [change, change.writes, this.#view, width, this.#isOpen];
     if (changes !== undefined && of.some((each, at) => each !== this.#details?.of[at]))
-      this.#details = { ...detailsOf(change, changes, this.#view, width), of };
+      this.#details = {
+        ...detailsOf(change, changes, this.#view, { width, hasContext: this.#isOpen }),
+        of,
+      };
     return this.#details?.rows ?? [];
   }
+}
+
+/** The last cell says the most, so the others get only a part of the width. */
+function shortCells(change: Change, { columns }: Size): string[] {
+  const [, time = "", by = "", where = "", what = ""] = cellsOf(change);
+  const widths = {
+    by: Math.min(Math.floor((columns - 40) / 3), 32),
+    where: Math.floor(columns / 8),
+  };
+  return [
+    time,
+    fitLeft(by, Math.max(widths.by, 12)).trimEnd(),
+    fitLeft(where, widths.where).trimEnd(),
+    what,
+  ];
 }
 
 function wrapped(text: string, { columns }: Size): string[] {

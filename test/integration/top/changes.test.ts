@@ -34,7 +34,7 @@ test("a change is found in the archive, and the picked parts are reverted", {
   await tmux.until(/> .*created \/late\/key/);
 
   tmux.type("/app/port changed\r");
-  await tmux.until(/1 change with app\/port changed.*- good\n \+ wrong\\x1b\[2J\n/s);
+  await tmux.until(/1 change with app\/port changed.*- good\n \+ 000000 .* wrong\.\[2J\n/s);
   tmux.type("u");
   await tmux.until(/\[x\].*changed \/app\/db\n.*\[x\].*changed \/app\/port\n.*Plan: 2 to restore/s);
   tmux.type("jx");

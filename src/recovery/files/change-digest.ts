@@ -15,9 +15,9 @@ import { copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import type { CreateDigest } from "../../base/contracts/digest.ts";
 import { WireReader } from "../../base/wire-reader.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
-import { peekRequest } from "../apply/index.ts";
-import type { Entry } from "../raft/index.ts";
-import { digestOf, isRecordedRevision } from "./recorded-log.ts";
+import { peekRequest } from "../../core/apply/index.ts";
+import { digestOf, isRecordedRevision } from "../../core/archive/index.ts";
+import type { Entry } from "../../core/raft/index.ts";
 
 /** Field 9999, which no request of etcd has. */
 const NOTE_TAG = (9999 << 3) | 2;
