@@ -29,8 +29,12 @@ import type { Entry } from "../raft/index.ts";
 
 /** No cluster has this many elections: at ten per second, they would take 3,000 years. */
 export const RECORDED_TERM_MIN = 1e12;
-/** Passes a replay's permission check, whatever users its backup has: with authentication, root exists. */
-const ROOT = { username: "root", authRevision: Number.MAX_SAFE_INTEGER };
+/**
+ * Passes a replay's permission check, whatever users its backup has: with authentication, root exists.
+ * With the fields in the order of `NOBODY`, this large number would retire that object's hidden class, and V8
+ * would compile the applying of entries again and again, only to discard each result.
+ */
+const ROOT = { authRevision: Number.MAX_SAFE_INTEGER, username: "root" };
 
 export interface RecordedRequest {
   readonly kind: RequestKind;
