@@ -170,6 +170,8 @@ export const TRANSFER_CHECK_MS = 100;
 
 /** Verified pages that the main thread keeps for lookups: 4 MiB. */
 export const CACHED_PAGES = 1024;
+/** Beside those, 8 MiB at most: the branches of a store of about 4 GB. */
+export const CACHED_BRANCHES = 2048;
 /** Verified pages that the writer thread keeps. It reads a page before and after the page is replaced. */
 export const CACHED_PAGES_OF_WRITER = 1024;
 /** Commits wait for a step of the scrubber, which ends after this time or this many pages. */

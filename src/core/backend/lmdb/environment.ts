@@ -32,7 +32,12 @@ import { type OperationVisitor, visitOperations } from "../buffer/operation-log.
 import type { SortedOperations } from "../buffer/sorted-operations.ts";
 import type { CorruptionError } from "../corruption.ts";
 import { isDataTable, rowDataBytes } from "../data-bytes.ts";
-import { CACHED_PAGES, FREE_ENTRIES_LOADED_MAX, FREE_ENTRIES_RETAINED_MAX } from "../limits.ts";
+import {
+  CACHED_BRANCHES,
+  CACHED_PAGES,
+  FREE_ENTRIES_LOADED_MAX,
+  FREE_ENTRIES_RETAINED_MAX,
+} from "../limits.ts";
 import { ChecksumKeeper } from "../pages/checksum-keeper.ts";
 import { PageChecksums, verifiedFile } from "../pages/checksums.ts";
 import { DATA_COUNT_KEY, type DataCount, dataCountRow } from "../pages/data-count.ts";
@@ -165,7 +170,7 @@ export class LmdbEnvironment {
       throw error;
     }
     const verified = verifiedFile(this.#file, this.checksums);
-    this.#leaves = new LeafReader(verified, this.checksums, CACHED_PAGES);
+    this.#leaves = new LeafReader(verified, this.checksums, CACHED_PAGES, CACHED_BRANCHES);
     this.rowCounts = new RowCounts(this.#leaves);
   }
 
