@@ -18,6 +18,18 @@ function programName() {
   return called.find((name) => names.includes(name)) ?? "etcdx";
 }
 
+/** Undefined unless the words start a member. It is restarted often, and then every write may wait for it. */
+function loadMember(name, words, cache) {
+  const flags = name === "etcd" ? words : name === "etcdx" && words[0] === "server" && words.slice(1);
+  const bundle = path.join(__dirname, "..", "dist", "member.cjs");
+  if (!flags || !(flags[0] ?? "-").startsWith("-") || !fs.existsSync(bundle)) return undefined;
+  const isCached = !process.env.NODE_DISABLE_COMPILE_CACHE && !process.sourceMapsEnabled;
+  const { program, save } = isCached
+    ? require("./code-cache.js").requireMember(bundle, cache && path.join(cache, "member.code"))
+    : { program: require(bundle) };
+  return { main: () => program.runMember(name, flags, save) };
+}
+
 /** The built program; in a checkout that was not built, the sources. */
 function loadMain(name, words, cache) {
   const probe = path.join(__dirname, "..", "dist", "probe.cjs");
@@ -104,7 +116,7 @@ async function launch() {
   nameProcess(name);
   failIfUnfinished(name);
   const words = process.argv.slice(2);
-  const { main } = await loadMain(name, words, cache);
+  const { main } = loadMember(name, words, cache) ?? (await loadMain(name, words, cache));
   const code = await main(name, words);
   isFinished = true;
   process.exit(code);

@@ -22,6 +22,14 @@ RUN apt-get update \
  && ln -s /opt/etcdx/bin/* /usr/local/bin/ \
  && useradd --system --uid 2379 etcd \
  && install -d -o etcd -m 700 /var/lib/etcd
+# A container loses its cache with each restart, so the image has the code that one start has compiled.
+RUN cd "$(mktemp -d)" \
+ && { ETCDX_CACHE_DIR=$PWD etcdx server --listen-client-urls unix://c:1 --advertise-client-urls unix://c:1 \
+      --listen-peer-urls unix://p:1 --initial-advertise-peer-urls unix://p:1 --log-level error & } \
+ && timeout 120 sh -c 'until [ -e member.code ]; do sleep 0.1; done' \
+ && kill $! && { wait $! || true; } \
+ && install -m 644 member.code "$(dirname "$(find /opt/etcdx -name member.cjs)")" \
+ && rm -rf "$PWD"
 WORKDIR /var/lib/etcd
 VOLUME /var/lib/etcd
 EXPOSE 2379 2380

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
-import { leaveRemovedDirectory } from "./base/working-directory.ts";
 import type { Program } from "./cli/command.ts";
 import { allFlags, closeNames, findCommand, firstWord } from "./cli/command-tree.ts";
 import type { Flags } from "./cli/flags/flag.ts";
@@ -9,13 +7,7 @@ import { rawArguments } from "./cli/flags/raw-arguments.ts";
 import { inCompatMode, ownProgram } from "./cli/own-program.ts";
 import { runProgram, unknownCommandText } from "./cli/program.ts";
 import { processTerminal } from "./cli/terminal/terminal.ts";
-
-/**
- * The time for connecting to each address of a host. By default, Node abandons all but the last
- * after 250 or 500 ms. On a slow network, that is too short for an IPv4 address that is followed by
- * an unreachable IPv6 one.
- */
-const ADDRESS_MS_MAX = 1000;
+import { prepareProcess } from "./platform/prepare-process.ts";
 
 /** The names under which the program can be called. */
 export type ProgramName = "etcdx" | "etcd" | "etcdctl" | "etcdutl";
@@ -26,8 +18,7 @@ export type ProgramName = "etcdx" | "etcd" | "etcdctl" | "etcdutl";
  * @param words without the interpreter and the program's own path
  */
 export async function main(name: ProgramName, words: readonly string[]): Promise<number> {
-  setDefaultAutoSelectFamilyAttemptTimeout(ADDRESS_MS_MAX);
-  leaveRemovedDirectory();
+  prepareProcess();
   switch (name) {
     case "etcd":
       return runServer("etcd", words);
@@ -160,9 +151,7 @@ async function runServer(programName: string, words: readonly string[]): Promise
     const { runServerProgram } = await import("./commands/server/programs.ts");
     return runServerProgram(words, programName === "etcd");
   }
-  const server = await import("./commands/server/run.ts");
-  const { env: environment, stdout, stderr } = process;
-  return server.runServer(words, { environment, stdout, stderr, programName });
+  return (await import("./member-main.ts")).runMember(programName, words);
 }
 
 async function runUtil(

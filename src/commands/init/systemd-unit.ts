@@ -13,6 +13,9 @@ NotifyAccess=all
 User=etcdx
 StateDirectory=etcdx
 StateDirectoryMode=0700
+# Compiled code, with which a restart is quicker.
+CacheDirectory=etcdx
+Environment=ETCDX_CACHE_DIR=/var/cache/etcdx
 # Variables such as the credentials for --backup-to, if the file exists.
 EnvironmentFile=-/etc/etcdx/environment
 ExecStart=/opt/etcdx/bin/etcdx server --config-file=/etc/etcdx.yml
@@ -26,8 +29,8 @@ Restart=on-failure
 RestartSec=5
 LimitNOFILE=65536
 
-# The sandbox also applies to --backup-command. Only /var/lib/etcdx is writable: add other
-# directories with ReadWritePaths=. MemoryDenyWriteExecute= would stop the JIT compiler, and
+# The sandbox also applies to --backup-command. Only these two directories are writable: add
+# others with ReadWritePaths=. MemoryDenyWriteExecute= would stop the JIT compiler, and
 # ProcSubset=pid would hide /proc/locks, which shows whether etcd is using the data directory.
 CapabilityBoundingSet=
 LockPersonality=yes

@@ -2,7 +2,13 @@
 
 import { errorText } from "../../base/error-text.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
-import type { PreflightFinding } from "../../server/assembly/index.ts";
+import {
+  certificateFindings,
+  isMigration,
+  migrationFindings,
+  type PreflightFinding,
+  startProblems,
+} from "../../server/assembly/index.ts";
 import {
   type ConfigReport,
   type ConfigRow,
@@ -27,9 +33,6 @@ async function examine(config: ServerConfig): Promise<Examination> {
   } catch (error) {
     return { found: [{ level: "problem", text: errorText(error) }] };
   }
-  const { certificateFindings, isMigration, migrationFindings, startProblems } = await import(
-    "../../server/assembly/index.ts"
-  );
   const problems = await startProblems(config);
   // Unreadable directories or certificates would fail these checks in the same way.
   const migration = await migrationFindings(config).catch((error: unknown): PreflightFinding[] => [

@@ -5,6 +5,8 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync }
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
+import { etcdxCommand } from "../../support/harness/server-command.ts";
+import { ServerProcess } from "../../support/harness/server-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { FakeServer } from "./fake-server.ts";
 import { runOther } from "./run-ctl.ts";
@@ -62,4 +64,23 @@ test("50 commands that start at once succeed, and leave a bounded cache", async 
   expect([...new Set([...answers, await get(cache)])]).toEqual([ANSWER]);
   const files = readdirSync(cache).filter((name) => name.startsWith("get."));
   expect(files.filter((name) => name !== "get.code.part")).toEqual(["get.code"]);
+});
+
+test("a killed member starts from its code, also under a memory limit, and replaces a damaged file", async () => {
+  const cache = tempDir();
+  const file = join(cache, "member.code");
+  const start = async (): Promise<number> => {
+    const command = {
+      ...etcdxCommand(),
+      words: ["env", `ETCDX_CACHE_DIR=${cache}`, ...etcdxCommand().words],
+    };
+    const member = await ServerProcess.start(command, { args: ["--memory-limit=256MiB"] });
+    await expect.poll(() => statSync(file).size).toBeGreaterThan(1_000_000);
+    await member.dispose();
+    return statSync(file).ctimeMs;
+  };
+  // A member writes the file again whenever V8 rejects it.
+  expect(await start()).toBe(await start());
+  writeFileSync(file, readFileSync(file).subarray(0, 100_000));
+  await start();
 });

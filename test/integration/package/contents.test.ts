@@ -54,12 +54,12 @@ test("the package holds what runs, its declarations, a manual whose links resolv
     expect.arrayContaining(
       [
         "main.cjs",
-        "server.js",
+        "member.cjs",
         "client.js",
         "client.cjs",
         "embed.js",
         "embed.cjs",
-        "server.js.map",
+        "member.cjs.map",
       ].map((n) => `dist/${n}`),
     ),
   );
