@@ -39,7 +39,7 @@ export interface RaftRoutesOptions {
   readonly receive: (message: Message) => void;
   /** Learns of each request, also of one that is rejected. */
   readonly called?: ((sender: Sender) => void) | undefined;
-  /** Learns of each request from this member's cluster. */
+  /** Learns of each request from a running member of this cluster. */
   readonly admitted?: ((sender: Sender) => void) | undefined;
   /** The names under which streams are served without TLS; by default, all. */
   readonly ownHosts?: (() => readonly string[]) | undefined;
@@ -159,7 +159,8 @@ export class RaftRoutes {
       respondError(response, refusal.status, refusal.text);
       return false;
     }
-    this.#options.admitted?.(sender);
+    // A member that is still starting sends neither its URLs nor its fingerprint.
+    if (sender.peerUrls.length > 0) this.#options.admitted?.(sender);
     if (sender.id !== undefined && !this.#options.isRemoved(sender.id)) transport.heardFrom(sender);
     if (sender.id !== undefined && method === "POST")
       transport.onPost(sender.id, request, response);
