@@ -40,6 +40,7 @@ kubectl create ingress www --rule 'example.com/*=web:80'
 kubectl create pdb web --selector app=web --min-available 50%
 kubectl create quota limits --hard cpu=500m,memory=1Gi
 kubectl apply -f - <<END
+---
 {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {selector: {matchLabels: {app: a}}, template: ${POD}}}
 ---
 {apiVersion: apps/v1, kind: DaemonSet, metadata: {name: agent}, spec: {selector: {matchLabels: {app: a}}, template: ${POD}}}
