@@ -44,7 +44,7 @@ export function unknownFields({ value, decoded }: StoredObject): string[] {
 
 export interface Manifest {
   readonly members: Members;
-  /** The list items that the later version has added, and that an apply may keep. */
+  /** The list items and annotations that the later version has added, and that an apply may keep. */
   readonly addedItems: readonly string[];
 }
 
@@ -67,8 +67,21 @@ export function manifestOf(
     // An apply replaces the lists of other objects whole.
     const mergesLists = object.is(object.kind) && !object.is("CustomResourceDefinition");
     markAdded(members, withoutMaintained(later, false), "", mergesLists ? addedItems : undefined);
+    addedItems.push(...keptAnnotations(object, later).map((name) => `the annotation ${name}`));
   }
   return { members, addedItems };
+}
+
+/** An apply removes an annotation only if the last apply has set it. */
+function keptAnnotations({ metadata }: StoredObject, later: StoredObject): string[] {
+  const annotations = later.metadata.annotations ?? {};
+  const applied = annotations[LAST_APPLIED] ?? "";
+  return Object.keys(annotations).filter(
+    (name) =>
+      !Object.hasOwn(metadata.annotations ?? {}, name) &&
+      !MAINTAINED_ANNOTATIONS.includes(name) &&
+      !applied.includes(JSON.stringify({ [name]: annotations[name] }).slice(1, -1)),
+  );
 }
 
 function withoutMaintained(object: StoredObject, isNew: boolean): Members {
@@ -117,10 +130,9 @@ function convertDefinition(members: Members, spec: Members): void {
 function markAdded(own: Members, later: Members, path: string, addedItems?: string[]): void {
   for (const [name, value] of Object.entries(later)) {
     const [mine, at] = [Object.hasOwn(own, name) ? own[name] : undefined, `${path}${name}`];
-    if (mine === undefined && at === "metadata.annotations") {
-      // kubectl keeps its own record there.
-      own[name] = Object.fromEntries(Object.keys(membersAt(value)).map((each) => [each, null]));
-    } else if (mine === undefined) Object.defineProperty(own, name, NULL_FIELD);
+    // kubectl writes its own record there, and drops all annotations of a manifest if one of them is null.
+    if (at === "metadata.annotations") continue;
+    if (mine === undefined) Object.defineProperty(own, name, NULL_FIELD);
     else if (isMembers(mine) && isMembers(value)) markAdded(mine, value, `${at}.`, addedItems);
     else if (addedItems && Array.isArray(mine) && Array.isArray(value))
       markAddedItems(mine, value, at, addedItems);

@@ -98,8 +98,8 @@ test("an earlier object has null for what the change has added, and nothing that
   expect(earlierObjects(changeOf([before], after), false)).toMatchObject([
     {
       name: "ConfigMap shop/a",
-      lacks: [],
-      manifest: { metadata: { annotations: { note: null } }, data: { kept: "no", added: null } },
+      lacks: [expect.stringContaining("has got the annotation note")],
+      manifest: { data: { kept: "no", added: null } },
     },
   ]);
   expect(JSON.stringify(earlierObjects(changeOf([before], after), false))).not.toMatch(

@@ -103,7 +103,7 @@ withPrograms(
     const { sh, served, revision } = await startKubernetes();
     const before = await served();
     for (const mistake of [
-      `kubectl label ${KINDS} --all team=a; kubectl annotate ${NAMED} note=x`,
+      `kubectl label ${KINDS} --all team=a; kubectl label ${NAMED} team=b`,
       `kubectl set image deploy/web web=web:2.0; kubectl patch widget w --type merge -p '{"spec":{"new":1}}'`,
       `kubectl delete ${KINDS} --all --cascade=background; kubectl delete ${NAMED}`,
     ]) {
@@ -116,6 +116,12 @@ withPrograms(
         kubectl wait crd/widgets.example.com --for condition=Established; kubectl apply -f $id.yaml; }; done`);
       expect(await served(), mistake).toEqual(before);
     }
+    // No manifest makes an apply remove this.
+    const since = await revision();
+    await sh(`kubectl annotate node/worker note=x
+    etcdx changes $(etcdx changes --since ${since} | grep -o '^[0-9][0-9-]*') --before >node.yaml && exit 1 || [ $? = 7 ]
+    kubectl replace -f node.yaml`);
+    expect(await served()).toEqual(before);
   },
 );
 
