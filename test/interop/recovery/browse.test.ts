@@ -108,10 +108,13 @@ withPrograms(
       `kubectl delete ${KINDS} --all --cascade=background; kubectl delete ${NAMED}`,
     ]) {
       const since = await revision();
-      await sh(mistake);
+      // Without another user, a delete right after the last apply would be listed as its pruning.
+      await sh(
+        `kubectl() { command kubectl --as oncall --as-group system:masters "$@"; }; ${mistake}`,
+      );
       // The API server needs a moment before it serves the resources of a new definition.
-      await sh(`for id in $(etcdx changes --since ${since} | grep -o '^[0-9][0-9-]*'); do
-      etcdx changes $id --before --show-secrets >$id.yaml; echo $id; done >ids
+      await sh(`for id in $(etcdx changes --since ${since} --audit-log audit.log | grep -o '^[0-9][0-9-]*'); do
+      etcdx changes $id --before --show-secrets --audit-log audit.log >$id.yaml; echo $id; done >ids
       for id in $(cat ids); do kubectl apply -f $id.yaml || {
         kubectl wait crd/widgets.example.com --for condition=Established; kubectl apply -f $id.yaml; }; done`);
       expect(await served(), mistake).toEqual(before);
