@@ -21,6 +21,7 @@ export interface Reconciler {
 }
 
 const ARGO = /^argocd(-application)?-controller$/;
+const ARGO_FINALIZER = "resources-finalizer.argocd.argoproj.io";
 const FLUX = [
   { manager: /^kustomize-controller$/, group: "kustomize", kind: "kustomization" },
   { manager: /^helm-controller$/, group: "helm", kind: "helmrelease" },
@@ -64,4 +65,14 @@ export function isSuspended({ kind, spec, metadata }: StoredObject): boolean {
   const { automated } = spec.syncPolicy ?? {};
   const isSkipped = metadata.annotations?.["argocd.argoproj.io/skip-reconcile"] === "true";
   return isSkipped || !automated || automated.enabled === false;
+}
+
+/** Whether the deletion of a source may make its program delete the objects that it has applied. */
+export function prunesOnDeletion({ kind, apiVersion, spec, metadata }: StoredObject): boolean {
+  const { finalizers = [] } = metadata;
+  // An ApplicationSet gives its applications that finalizer.
+  if (apiVersion.startsWith("argoproj.io/"))
+    return kind === "ApplicationSet" || finalizers.some((each) => each.startsWith(ARGO_FINALIZER));
+  const isOfFlux = FLUX.some(({ group }) => apiVersion.startsWith(`${group}.toolkit.fluxcd.io/`));
+  return isOfFlux && spec.suspend !== true;
 }

@@ -20,13 +20,8 @@ export function irreversibility(next: StoredObject, now: StoredObject): string |
   }
   if (now.metadata.uid !== next.metadata.uid) return undefined;
   const [spec, nextSpec] = [now, next].map(({ root }) => partAt(root, "spec")?.text);
-  if (now.is("PersistentVolumeClaim") && spec !== nextSpec)
-    return "the spec of a claim cannot be reverted, and a volume cannot shrink";
-  const isRetained = (volume: StoredObject): boolean =>
-    volume.spec.persistentVolumeReclaimPolicy === "Retain";
-  const isReleased = now.is("PersistentVolume") && now.status.phase === "Released";
-  return isReleased && isRetained(now) && !isRetained(next)
-    ? "its claim is gone, so its earlier reclaim policy would destroy its data"
+  return now.is("PersistentVolumeClaim") && spec !== nextSpec
+    ? "the spec of a claim cannot be reverted, and a volume cannot shrink"
     : undefined;
 }
 

@@ -7,9 +7,9 @@ import { inShop, jsonObject, Store, without } from "./testing/sample-store.ts";
 const VOLUME = "/registry/persistentvolumes/v";
 const ENCRYPTED = Buffer.from("k8s:enc:aescbc:v1:k:1");
 
-const volume = (persistentVolumeReclaimPolicy: string) => ({
+const volume = (persistentVolumeReclaimPolicy: string, uid = "c") => ({
   [VOLUME]: jsonObject("v1", "PersistentVolume", "v", {
-    spec: { persistentVolumeReclaimPolicy, claimRef: { uid: "c" } },
+    spec: { persistentVolumeReclaimPolicy, claimRef: { uid } },
   }),
 });
 const claim = (metadata: object = {}, spec: object = { volumeName: "v" }) =>
@@ -36,6 +36,29 @@ test.each(POLICIES)("the undo of the owner of a claim with $policy is a $action"
   store.write(inShop("Disk", "d", ownedBy("Machinem")));
   store.write(claim(ownedBy("Diskd")));
   expect(store.plan(change)).toMatchObject([{ action: sample.action }]);
+});
+
+test.each([
+  { policy: "Delete", action: "conflict" },
+  { policy: "Retain", action: "restore" },
+])("the return of a volume with $policy to an earlier claim is a $action", ({ policy, action }) => {
+  const store = new Store();
+  for (const uid of ["old", "new"]) store.write(volume(policy, uid));
+  expect(store.plan()).toMatchObject([{ action }]);
+});
+
+test.each([
+  { type: "argoproj.io/v1alpha1 Application", isCascading: true, action: "conflict" },
+  { type: "argoproj.io/v1alpha1 Application", action: "delete" },
+  { type: "argoproj.io/v1alpha1 ApplicationSet", action: "conflict" },
+  { type: "helm.toolkit.fluxcd.io/v2 HelmRelease", action: "conflict" },
+  { type: "kustomize.toolkit.fluxcd.io/v1 Kustomization", action: "conflict" },
+  { type: "kustomize.toolkit.fluxcd.io/v1 Kustomization", suspend: true, action: "delete" },
+])("the undo of a new $type is a $action", ({ type, isCascading, suspend, action }) => {
+  const [store, [apiVersion, kind = ""]] = [new Store(), type.split(" ")];
+  const finalizers = isCascading ? ["resources-finalizer.argocd.argoproj.io/background"] : [];
+  store.write(inShop(kind, "s", { finalizers }, { apiVersion, spec: { suspend } }));
+  expect(store.plan()).toMatchObject([{ action }]);
 });
 
 test("a claim without a volume is deleted, but not one whose volume cannot be read", () => {

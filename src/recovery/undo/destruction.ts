@@ -3,6 +3,7 @@
 // An undo destroys nothing that it cannot take back. etcd has only the objects, so a volume's data is gone
 // for good, and so is an object that the garbage collector deletes without a change of its own.
 
+import { prunesOnDeletion } from "../../kubernetes/gitops.ts";
 import { HELM_RELEASE, locate, volumeKey } from "../../kubernetes/object-key.ts";
 import { StoredObject } from "../../kubernetes/stored-object.ts";
 import { kubectl, shown } from "./conflict.ts";
@@ -34,8 +35,8 @@ export function destructiveSteps(
   const revertsRelease = plan.writes.values().some((it) => it.action === "delete" && isRecord(it));
   for (const step of plan.writes.values()) {
     const reason = removesObject(step)
-      ? (keptByHelm(step) ?? ownData(step, plan) ?? lostDependent(step, plan))
-      : scaledClaims(step);
+      ? (keptByHelm(step) ?? deployed(step) ?? ownData(step, plan) ?? lostDependent(step, plan))
+      : (scaledClaims(step) ?? releasedVolume(step));
     const harm = reason ?? (revertsRelease ? hiddenPolicy(step) : undefined);
     if (harm !== undefined) reasons.set(step.name, harm);
   }
@@ -46,6 +47,13 @@ function keptByHelm({ name, now }: Step): string | undefined {
   const policy = now?.metadata.annotations?.["helm.sh/resource-policy"];
   return String(policy).trim().toLowerCase() === "keep"
     ? `Helm would keep it; to delete it, run ${kubectl("delete", name, now)}`
+    : undefined;
+}
+
+/** Argo CD and Flux own objects through marks instead of references, also older ones and those of other clusters. */
+function deployed({ name, now }: Step): string | undefined {
+  return now && prunesOnDeletion(now)
+    ? `all that it deploys may be deleted with it, claims included; if that is intended, run ${kubectl("delete", name, now)}`
     : undefined;
 }
 
@@ -82,7 +90,7 @@ function lostDependent({ name, now }: Step, plan: Plan): string | undefined {
   const fate = lost.owner === undefined ? "may, since encryption hides its owners, be" : "would be";
   const what = lost.isOlder
     ? `the older ${shown(lost.name)} ${fate} deleted with it`
-    : `the claim ${shown(lost.name)} ${fate} deleted with it, and its data erased`;
+    : `${shown(lost.name)} ${fate} deleted with it, and its data erased`;
   return `${what}; ${kubectl("delete", name, now, "--cascade=orphan")} keeps that`;
 }
 
@@ -99,7 +107,23 @@ function isErased(name: string, known: StoredObject | undefined, plan: Plan): bo
   const step = plan.writes.get(name);
   const now = known ?? plan.volumes.get(name);
   const next = step?.action === "restore" ? StoredObject.of(name, step.before?.value) : now;
-  return [now, next].some((volume) => volume?.spec.persistentVolumeReclaimPolicy !== "Retain");
+  return !isRetained(now) || !isRetained(next);
+}
+
+const isRetained = (volume: StoredObject | undefined): boolean =>
+  volume?.spec.persistentVolumeReclaimPolicy === "Retain";
+
+/** Kubernetes erases a volume as soon as it names a claim that is gone, unless it is retained. */
+function releasedVolume({ name, action, before, now }: Step): string | undefined {
+  if (action !== "restore" || !now?.is("PersistentVolume")) return undefined;
+  const next = StoredObject.of(name, before?.value);
+  const claim = next?.spec.claimRef?.uid;
+  const hasLostClaim =
+    (claim !== undefined && claim !== now.spec.claimRef?.uid) ||
+    (now.status.phase === "Released" && isRetained(now));
+  return hasLostClaim && !isRetained(next)
+    ? `its earlier claim is gone, so its earlier reclaim policy would destroy its data; correct what can be corrected with ${kubectl("edit", name, now)}`
+    : undefined;
 }
 
 function retention(volume: string): string {

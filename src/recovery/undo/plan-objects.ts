@@ -151,8 +151,9 @@ function restoration(step: Step, object: StoredObject, plan: Plan): Step {
 }
 
 function occupiedName(name: string, now: StoredObject): string | undefined {
+  const risk = volumeKey(name, now) ? ", which erases its volume unless that is retained" : "";
   return needsTermination(now)
-    ? `another object has its name; run ${kubectl("delete", name, now)}, and repeat the undo`
+    ? `another object has its name; run ${kubectl("delete", name, now)}${risk}, and repeat the undo`
     : undefined;
 }
 
