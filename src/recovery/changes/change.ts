@@ -70,6 +70,8 @@ export class Change {
   readonly isOfKubernetes: boolean;
   /** Whether no person has made it. */
   isRoutine = false;
+  /** Whether it is a put of a key that a program keeps writing, and so probably that program's. */
+  isRepeated = false;
   /** The namespaces of its objects, where an empty one is the cluster; or the prefixes of its keys. */
   readonly places = new Set<string>();
   /** By the key, as a binary string. */

@@ -130,10 +130,20 @@ export async function changeOfRevisions(
       },
     },
   );
-  const count = spans.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+  const count = countOf(spans);
   if (seen.size < count)
     throw new OperatingError(
       `the history has only ${seen.size} of those ${count} revisions; --from reads an archive`,
     );
   return change;
+}
+
+/** The spans may overlap. */
+function countOf(spans: readonly Revisions[]): number {
+  let [count, end] = [0, 0];
+  for (const { first, last } of spans.toSorted((a, b) => a.first - b.first)) {
+    count += Math.max(last - Math.max(first - 1, end), 0);
+    end = Math.max(end, last);
+  }
+  return count;
 }

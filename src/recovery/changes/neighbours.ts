@@ -8,8 +8,10 @@
 //   10:00:05  kubectl-patch  changed ConfigMap rates    none: it has another author
 //   10:00:07  (delete)       deleted ConfigMap flags    a neighbour: an apply can prune
 //   10:00:09  kubectl        changed Deployment web     none: one command writes an object once
+//
+// Other keys than Kubernetes' have no authors, and a script can mix any writes, so there each close change is one.
 
-import { type Change, type ChangeEffect, recordsOf, sharedFolder, verbOf } from "./change.ts";
+import { type Change, type ChangeEffect, recordsOf, verbOf } from "./change.ts";
 import { mayDelete, REPLACES } from "./continues.ts";
 import { DELETE, DIRECT, HELM, UNKNOWN } from "./object-write.ts";
 
@@ -27,7 +29,7 @@ export function neighboursOf(change: Change, listed: readonly Change[]): Change[
       other !== change &&
       !change.isOfOtherUser(other) &&
       other.isOfKubernetes === change.isOfKubernetes &&
-      (change.isOfKubernetes || topFolderOf(other) === topFolderOf(change)) &&
+      (change.isRepeated || !other.isRepeated) &&
       other.effects.values().some(verbOf),
   );
   const earlier = others.filter(({ first }) => first < change.first).reverse();
@@ -40,9 +42,12 @@ function outwards(change: Change, others: readonly Change[]): Change[] {
   const found: Change[] = [];
   const isOneKey = new Set(change.effects.values().map(({ cause }) => cause)).size === 1;
   // A change of several keys may itself end with the start of the next command, so there a rewrite proves nothing.
-  const isRelated = (other: Change): boolean =>
-    mayBeOneCommand(...inOrder(change, other)) &&
-    !(isOneKey && rewrites(...inOrder(change, other)));
+  const isRelated = (other: Change): boolean => {
+    const pair = inOrder(change, other);
+    if (!change.isOfKubernetes) return !supersedes(...pair);
+    const mayBeOne = mayBeOneCommand(...pair) || mayHaveDeleteOf(other, change);
+    return mayBeOne && !(isOneKey && rewrites(...pair));
+  };
   let edge = change;
   for (const other of others) {
     // An unknown time is no pause, so without times, only an unrelated write ends the search.
@@ -59,9 +64,6 @@ function inOrder(one: Change, other: Change): [Change, Change] {
   return one.first < other.first ? [one, other] : [other, one];
 }
 
-const topFolderOf = ({ places }: Change): string =>
-  /^.[^/]*\//.exec(sharedFolder(places))?.[0] ?? "";
-
 /** A pause counts only if the known times prove it. */
 function isWithinWindow({ end }: Change, later: Change): boolean {
   return end.unixMs === undefined || later.unixMs - end.unixMs <= WINDOW_MS;
@@ -77,13 +79,27 @@ function rewrites(earlier: Change, later: Change): boolean {
     );
 }
 
+/** A script may delete keys and put them anew, but it does not put values only to discard them all. */
+function supersedes(earlier: Change, later: Change): boolean {
+  return (
+    later.first === later.last &&
+    earlier.effects.entries().every(([name, { exists }]) => exists && later.effects.has(name))
+  );
+}
+
 function mayBeOneCommand(earlier: Change, later: Change): boolean {
   if (earlier.author === HELM || later.author === HELM) return mayBeOneRun(earlier, later);
-  // A script can mix creates, edits and deletes, but a transaction is complete.
-  if (!earlier.isOfKubernetes) return earlier.signature !== "" && later.signature !== "";
   const authors = [earlier.author, later.author];
   if (earlier.author === later.author || authors.includes(UNKNOWN)) return true;
   return authors.includes(DELETE) && authors.every(mayDelete);
+}
+
+/** The line of an undo or of Helm takes in each delete close to it, whoever has made that. */
+function mayHaveDeleteOf({ author, effects }: Change, change: Change): boolean {
+  const isUnclaimed = (effect: ChangeEffect): boolean =>
+    verbOf(effect) === "deleted" && !effect.isCascade && !effect.isHook && !effect.release;
+  const mayBeOwn = change.author !== HELM && mayDelete(change.author);
+  return mayBeOwn && [DIRECT, HELM].includes(author) && effects.values().some(isUnclaimed);
 }
 
 function mayBeOneRun(earlier: Change, later: Change): boolean {

@@ -107,6 +107,22 @@ test("a person's edit of a release's object is no part of the run that waits", (
   expect(store.offer(store.changes[0]).parts).toEqual(["sh.helm.release.v1.r.v1"]);
 });
 
+test("a delete that has joined the line of a run of Helm is offered with its own command", () => {
+  const store = storeWith("b");
+  runHelm(store, 1, 60_000, edit("a", "helm", MARK), without(edit("b", "")));
+  store.write(edit("b", "kubectl-replace", { uid: "new" }), 1000);
+  expect(store.offer().parts).toEqual(["b", "+sh.helm.release.v1.r.v1,a", "+b"]);
+});
+
+test("a delete that has joined the line of an undo is offered with its own command", () => {
+  const store = storeWith("a", "b");
+  store.write(without(edit("a", "")));
+  store.write(edit("a", "kubectl"));
+  store.write(without(edit("b", "")), 100);
+  store.write(edit("b", "kubectl-replace", { uid: "new" }), 1000);
+  expect(store.offer().parts).toEqual(["b", "+a", "+b"]);
+});
+
 const put = (key: string) => ({ [key]: Uint8Array.of(++writes % 256) });
 
 test("without times, each put is a change, also beside one that has a time", () => {
@@ -120,12 +136,12 @@ test("without times, each put is a change, also beside one that has a time", () 
   expect(uncertain.map(({ id }) => id)).toEqual(["2", "3"]);
 });
 
-test("without times, the writes in one top folder are offered, back to an earlier write of the key", () => {
+test("without times, the writes are offered back to an earlier write of the key", () => {
   const store = new Store();
   store.hasTimes = false;
   for (const key of ["/a/r/0", "/a/r/3", "/a/u/1", "/b/x", "/a/r/2", "/a/r/3"])
     store.write(put(key));
-  expect(store.offer().parts).toEqual(["3", "+1", "+2"]);
+  expect(store.offer().parts).toEqual(["3", "+1", "+x", "+2"]);
 });
 
 test("the undo of a script that mixes creates, edits and deletes offers all of them", () => {
@@ -138,6 +154,51 @@ test("the undo of a script that mixes creates, edits and deletes offers all of t
     parts: ["site", "+new", "+old"],
     isCertain: false,
   });
+});
+
+test.each([true, false])(
+  "with times %s, each step of a script offers its transactions and its other top folders",
+  (hasTimes) => {
+    const store = new Store();
+    store.hasTimes = hasTimes;
+    store.write({ ...put("/app/a"), ...put("/app/b") });
+    store.write({ "/app/a": undefined, "/app/b": undefined });
+    for (const key of ["/app/a", "/dns/c"]) store.write(put(key), 5);
+    const offers = store.changes.slice(1).map((change) => store.offer(change).parts);
+    // An unknown time proves no pause, so without times, the first write is offered too.
+    expect(offers).toEqual([
+      ["a,b", "+a", "+c"],
+      ["a", ...(hasTimes ? [] : ["+a,b"]), "+a,b", "+c"],
+      ["c", ...(hasTimes ? [] : ["+a,b"]), "+a,b", "+a"],
+    ]);
+  },
+);
+
+test("a transaction that has run alone is certain, also beside a program's writes", () => {
+  const store = new Store();
+  const beat = (count: number): void => {
+    for (let at = 0; at < count; at++) store.write(put("/service/status"), 5000);
+  };
+  beat(10);
+  for (const key of ["/app/a", "/app/b"]) store.write(put(key), 5);
+  store.write({ "/app/a": undefined, "/app/b": undefined }, 5);
+  const change = store.changes.at(-1);
+  beat(2);
+  expect(store.offer(change)).toEqual({ parts: ["a,b"], isCertain: true });
+});
+
+test("the last run of a script that has run again and again offers its other keys", () => {
+  const store = new Store();
+  for (let run = 0; run < 6; run++)
+    for (const key of ["/app/a", "/app/b"]) store.write(put(key), key === "/app/a" ? 25_000 : 5);
+  expect(store.offer().parts).toEqual(["b", "+a"]);
+});
+
+test("the creation of a deleted object is not offered, but what was created with it is", () => {
+  const store = new Store();
+  for (const name of ["a", "b", "c"]) store.write(edit(name, "kubectl"), 5);
+  for (const name of ["a", "b"]) store.write(without(edit(name, "")), name === "a" ? 5000 : 5);
+  expect(store.offer().parts).toEqual(["a", "b", "+c"]);
 });
 
 test("of a key that a program keeps writing, the newest write stays a change", () => {

@@ -18,6 +18,9 @@ export interface Part {
   readonly effects: ReadonlyMap<string, ChangeEffect>;
 }
 
+/** The keys of one part, with their effects. */
+type Group = readonly (readonly [string, ChangeEffect])[];
+
 /**
  * The parts of the named changes, and then those of their neighbours.
  * @param listed the changes of people, in the order of their first revisions
@@ -29,12 +32,27 @@ export function partsAround(
   isSelected: (name: string) => boolean,
 ): Part[] {
   const neighbours = new Set(named.flatMap((change) => neighboursOf(change, listed)));
+  const deleted = new Set(named.flatMap(deletedKeys));
+  // With the creation of a deleted key, the undo would not bring that key back.
+  const isOffered = (group: Group): boolean =>
+    !group.some(([name, effect]) => deleted.has(name) && verbOf(effect) === "created");
+  const first = Math.min(...named.map((change) => change.first));
   return [
-    ...named.flatMap((change) => partsOf(change, true, isSelected)),
+    ...named.flatMap((change) => partsOf(change, true, groupsOf(change, isSelected))),
     ...[...neighbours.difference(new Set(named))]
       .sort((a, b) => a.first - b.first)
-      .flatMap((change) => partsOf(change, false, isSelected)),
+      .flatMap((change) => {
+        const groups = groupsOf(change, isSelected);
+        return partsOf(change, false, change.first < first ? groups.filter(isOffered) : groups);
+      }),
   ];
+}
+
+/** Apart from those that one run of Helm can both create and delete, which are its hooks. */
+function deletedKeys({ author, effects }: Change): string[] {
+  return [...effects].flatMap(([name, { exists, isHook, isEncrypted }]) =>
+    exists || isHook || (isEncrypted && author === HELM) ? [] : name,
+  );
 }
 
 /** Whether each named change is known to be one command, and all of it. */
@@ -49,16 +67,19 @@ export function revisionsOf(parts: readonly Pick<Part, "effects">[]): number[] {
   return [...new Set(effects.flatMap(({ revisions }) => revisions))];
 }
 
-function partsOf(change: Change, isNamed: boolean, isSelected: (name: string) => boolean): Part[] {
+function groupsOf(change: Change, isSelected: (name: string) => boolean): Group[] {
   const isOfRelease = releaseTest(change);
   const selected = change.effects.entries().filter(([name]) => isSelected(name));
   const byRoot = Map.groupBy(selected, ([, effect]) => {
     const root = change.effects.get(effect.cause) ?? effect;
     return isOfRelease(root) ? "release" : root.revisions[0];
   });
-  const groups = [...byRoot.values()].filter((group) => group.some(([, each]) => verbOf(each)));
-  const rest = groups.splice((isNamed ? PARTS_MAX.named : PARTS_MAX.neighbour) - 1).flat();
-  return [...groups, rest]
+  return [...byRoot.values()].filter((group) => group.some(([, each]) => verbOf(each)));
+}
+
+function partsOf(change: Change, isNamed: boolean, groups: readonly Group[]): Part[] {
+  const last = (isNamed ? PARTS_MAX.named : PARTS_MAX.neighbour) - 1;
+  return [...groups.slice(0, last), groups.slice(last).flat()]
     .filter((group) => group.length > 0)
     .map((group) => ({ change, isNamed, effects: new Map(group) }));
 }

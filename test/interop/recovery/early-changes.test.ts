@@ -15,6 +15,6 @@ test("a mistake from before the first backup is listed once, and reverted", asyn
   const list = await recorded.ctl("changes", from);
   expect(list.match(/^\d+/gm)).toEqual(["4", "3", "2"]);
   expect(list).not.toContain("unknown");
-  await recorded.ctl("undo", "--change=3", "--yes", from);
+  await recorded.ctl("undo", "--change=3", "--prefix", "/app/", "--yes", from);
   expect(await recorded.ctl("get", "/app/a", "--print-value-only")).toBe("good\n");
 });
