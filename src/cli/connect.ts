@@ -362,6 +362,28 @@ export async function withClient<T>(
   }
 }
 
+/**
+ * Like `withClient`, for long work that etcdctl lacks. It logs no attempts, since a later one may succeed.
+ * Where it would have logged them, a timeout names the cause of the last.
+ */
+export async function withQuietClient<T>(
+  options: ClientOptions,
+  work: (client: Client) => Promise<T>,
+): Promise<T> {
+  if (options.onAttemptFailure === undefined) return withClient(options, work);
+  let last = "";
+  const onAttemptFailure = ({ error }: AttemptFailure): void => {
+    last = error;
+  };
+  try {
+    return await withClient({ ...options, onAttemptFailure }, work);
+  } catch (error) {
+    const cause = /latest balancer error: (.*)/.exec(last)?.[1];
+    if (!(cause && error instanceof CommandFailure && error.cause instanceof RpcError)) throw error;
+    throw new CommandFailure(error.exitCode, `${error.message}: ${cause}`, { cause: error.cause });
+  }
+}
+
 /** @throws {CommandFailure} if it is unusable */
 async function logIn(client: Client, { dialTimeoutMs }: ClientOptions): Promise<void> {
   try {

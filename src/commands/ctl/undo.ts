@@ -7,7 +7,7 @@ import { leaseHex } from "../../base/lease-hex.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { durationMs, openSession, withClient } from "../../cli/connect.ts";
+import { durationMs, openSession, withQuietClient } from "../../cli/connect.ts";
 import { forceFlag } from "../../cli/failures/command-reporter.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, listFlag, textFlag } from "../../cli/flags/flag.ts";
@@ -137,7 +137,7 @@ async function undoKey(call: Call, word: string): Promise<number> {
   const session = await openSession(call);
   const archive = savedArchiveOf(values);
   const records = await Records.open(call, session.format);
-  const restored = await withClient(session.options, async (client) => {
+  const restored = await withQuietClient(session.options, async (client) => {
     const history = historyOf(call, session, client);
     const now = await history.read(key);
     const wanted = { call, session, key, now: now.kv, revision };
@@ -160,10 +160,9 @@ async function undoKey(call: Call, word: string): Promise<number> {
     if (isDryRun && showsDifferences(call))
       records.tell([differenceText(call, { key, before: now.kv?.value, after: found?.value })]);
     const failure = isDryRun ? undefined : await plan.write();
-    if (failure === undefined) return found && { ...found, lease: plan.lease };
-    throw failure === LEASE_EXPIRED
-      ? refusalOf(failure, found)
-      : notChanged("another client changed the key");
+    if (failure !== undefined) throw failureOf(failure, found);
+    for (const text of plan.relapses) call.reporter.reportIncomplete(text);
+    return found && { ...found, lease: plan.lease };
   });
   records.write(
     () => ({
@@ -205,6 +204,12 @@ function sentence(key: string, restored: KeyValue | undefined, isDryRun: boolean
 
 function notChanged(reason: string): CommandFailure {
   return new CommandFailure(ExitCode.error, `not changed: ${reason}`);
+}
+
+function failureOf(reason: string, earlier: KeyValue | undefined): CommandFailure {
+  return reason === LEASE_EXPIRED
+    ? refusalOf(reason, earlier)
+    : notChanged("another client changed the key");
 }
 
 /** Adds the flag that allows the write, if there is one. */

@@ -2,10 +2,12 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { binaryString } from "../../base/binary-string.ts";
-import { removesObject } from "../undo/dependents.ts";
+import { allocate } from "../undo/allocate.ts";
 import { destructiveSteps } from "../undo/destruction.ts";
 import { expiredAmong } from "../undo/expired-leases.ts";
+import { planObjects } from "../undo/plan-objects.ts";
 import { readRelatedObjects } from "../undo/read-related-objects.ts";
+import { activeReconcilers } from "../undo/reconcilers.ts";
 import { restoreKey } from "../undo/restore-key.ts";
 import { isWrite, LEASE_EXPIRED } from "../undo/step.ts";
 import { type Cluster, callOptions, type LeaseRules } from "../undo/undo-request.ts";
@@ -22,7 +24,10 @@ export interface KeyUndo extends LeaseRules {
 export interface KeyUndoPlan {
   /** Why it must not be written: `LOCK`, `LEASE_EXPIRED`, or a sentence on what it would destroy. */
   readonly refusal: string | undefined;
+  /** Why it may do harm. These include what is a conflict in other plans. */
   readonly doubts: readonly string[];
+  /** Why its result will not last. */
+  readonly relapses: readonly string[];
   /** The lease that the key will have. */
   readonly lease: bigint;
   /** Returns why it has written nothing, which is `CHANGED` or `LEASE_EXPIRED`; undefined on success. */
@@ -42,16 +47,23 @@ export async function prepareKeyUndo(cluster: Cluster, undo: KeyUndo): Promise<K
       expiredLeases: await expiredAmong(cluster, [earlier?.lease ?? 0n]),
     },
   );
-  const related = await readRelatedObjects(cluster, steps.filter(removesObject));
+  const related = await readRelatedObjects(cluster, steps);
+  const conflicts = planObjects(steps, related, Date.now()).filter(
+    (it) => it.action === "conflict",
+  );
   // A key that already is as wanted is written too, so that the next undo reverts this one.
   const [step] = steps;
   const wanted = step ? step.before : now;
   return {
     refusal: step && !isWrite(step) ? step.reason : destructiveSteps(steps, related).get(name),
-    doubts: related.doubts,
+    doubts: [...related.doubts, ...conflicts.flatMap(({ reason }) => reason ?? [])],
+    relapses: await activeReconcilers(cluster, steps),
     lease: wanted?.lease ?? 0n,
     write: async () => {
-      const outcome = await restoreKey(cluster.client, key, now, wanted, callOptions(cluster));
+      const [revisions, options] = [[] as number[], callOptions(cluster)];
+      const note = (revision: number) => revisions.push(revision);
+      const outcome = await restoreKey(cluster.client, key, now, wanted, options, note);
+      if (step !== undefined) await allocate(cluster, [{ ...step, revisions }]);
       return { done: undefined, changed: CHANGED, leaseExpired: LEASE_EXPIRED }[outcome];
     },
   };

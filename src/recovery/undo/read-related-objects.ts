@@ -2,6 +2,8 @@
 //
 // What the cluster has around the objects of a plan.
 
+import { bytesOf } from "../../base/binary-string.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { definitionKey, locate, volumeKey } from "../../kubernetes/object-key.ts";
 import { isOpaqueObject, StoredObject } from "../../kubernetes/stored-object.ts";
 import { hasUpdateRule } from "../../kubernetes/update-rules.ts";
@@ -20,8 +22,9 @@ import type { Cluster } from "./undo-request.ts";
 const DENIED = "permission denied; repeat this as a user who may read all keys";
 const DEPENDENTS_DENIED = `cannot check which other objects Kubernetes would delete: ${DENIED}`;
 
+/** A permission names a key or a prefix, and not an object. */
 const unchecked = (name: string): string =>
-  `cannot check the plan against ${shown(name)}: ${DENIED}`;
+  `cannot check the plan against ${escapeForTerminal(bytesOf(name))}: ${DENIED}`;
 const mayForbid = (definition: string): string =>
   `a rule of ${shown(definition)} may forbid the way back, and its resources are encrypted; correct them with kubectl edit, which checks that`;
 

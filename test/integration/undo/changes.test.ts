@@ -43,9 +43,11 @@ test("a change is listed, reverted and taken back, and a later write stays", asy
   expect((await ctl("changes")).stdout).toMatch(/^5 .* \/app\/ +deleted 3 keys$/m);
   expect((await ctl("changes 5")).stdout).toContain("deleted  /app/b\n    - old\n");
   expect((await ctl("undo --change 5-6 --yes")).code).toBe(1);
-  expect((await ctl("undo --change 5")).stderr).toContain("confirm with --yes");
+  // One script may have made the delete and the put.
+  expect((await ctl("undo --change 5 --yes")).stderr).toMatch(/all of them: .*--revisions 5-6 /);
+  expect((await ctl("undo --revisions 5")).stderr).toContain("confirm with --yes");
 
-  const undone = await ctl("undo --change 5 --yes");
+  const undone = await ctl("undo --revisions 5 --yes");
   expect([undone.code, undone.stderr]).toEqual([
     7,
     expect.stringContaining("/app/c is left as it is"),
@@ -169,6 +171,7 @@ test("a user who may not read the other Services or the definition restores noth
   ]) {
     const { code, stderr } = await ctl(`${undo} ${name}`);
     expect([code, stderr]).toEqual([1, expect.stringContaining(`against ${unread}: permission`)]);
+    expect(stderr).not.toContain('"level":"warn"');
   }
 });
 
@@ -265,8 +268,9 @@ test("a context's backups reach beyond a compaction", async () => {
   await archived(await etcd.put("/other/k", "v"));
   for (const _ of ["first", "repeated"])
     expect(await ctl("compaction latest")).toMatchObject({ code: 0, stderr: "" });
-  expect((await ctl("undo --change 3 --yes --no-backups")).code).toBe(1);
-  expect(await ctl("undo --change 3 --yes")).toMatchObject({ code: 0 });
+  const undo = "undo --change 3 --prefix /app/ --yes";
+  expect((await ctl(`${undo} --no-backups`)).code).toBe(1);
+  expect(await ctl(undo)).toMatchObject({ code: 0 });
   expect(await ctl("undo /cfg/k")).toMatchObject({ code: 0 });
   expect(await values("/")).toBe("/app/a=old /cfg/k=good /other/k=v");
 });

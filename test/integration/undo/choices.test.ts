@@ -88,6 +88,7 @@ test("several IDs are reverted together", async () => {
   const { ctl, edits, data } = await script();
   expect((await ctl(`undo --change ${edits.join()} --yes`)).code).toBe(0);
   expect(await data()).toBe("old,old");
+  expect((await ctl("undo --revisions 4-5,5 --dry-run")).code).toBe(0);
 });
 
 test("a conflict prints the command that resolves it", async () => {
@@ -127,7 +128,7 @@ test("no form of undo deletes the owner of a bound claim, until its volume is re
   ] as const)
     expect(await ctl(`undo ${words}`)).toMatchObject({
       code,
-      stderr: expect.stringContaining("the claim /registry/persistentvolumeclaims/a/c would be"),
+      stderr: expect.stringContaining("PersistentVolumeClaim a/c would be deleted"),
     });
   await volume("Retain");
   expect((await ctl(`undo --change ${created} --yes`)).code).toBe(0);
@@ -167,6 +168,7 @@ test.each([
   await apply("configmaps/a/c", "ConfigMap", manager, { data: "good" }, marks);
   const mistake = await apply("configmaps/a/c", "ConfigMap", manager, { data: "bad" }, marks);
   const preview = await ctl(`undo --prefix /registry/ --to ${mistake - 1} --dry-run`);
+  expect((await ctl("undo /registry/configmaps/a/c --dry-run")).code).toBe(code);
   // Like a record of Helm, it has the manager, but no mark.
   const unmarked = await apply("secrets/a/record", "Secret", manager, {});
   const undone = await ctl(`undo --revisions ${mistake},${unmarked} --yes`);
@@ -204,4 +206,26 @@ test("the undo of a new Service releases its node port and its address", async (
   expect((await ctl(`undo --change ${created} --yes`)).code).toBe(0);
   expect((await ctl(`get ${bitmap} --decode k8s`)).stdout).toContain(`"data": "${btoa("\x01")}"`);
   expect(await etcd.get(address)).toBeUndefined();
+});
+
+test("the undo of one key checks and allocates a Service's port, and erases no volume", async () => {
+  const { ctl, etcd, apply } = await cluster();
+  const [bitmap, web] = ["/registry/ranges/servicenodeports", "/registry/services/specs/a/web"];
+  const ports = protobufObject("v1", "RangeAllocation", [2, "30000-32767"], [3, Uint8Array.of(1)]);
+  await etcd.put(bitmap, ports);
+  const spec = { ports: [{ nodePort: 30001 }] };
+  for (const name of ["web", "new"])
+    await apply(`services/specs/a/${name}`, "Service", "kubectl", { spec });
+  await etcd.delete(web);
+  expect((await ctl(`undo ${web}`)).stderr).toContain("Service a/new has its node port 30001");
+  await etcd.delete("/registry/services/specs/a/new");
+  expect((await ctl(`undo ${web}`)).code).toBe(0);
+  expect((await ctl(`get ${bitmap} --decode k8s`)).stdout).toContain(`"data": "${btoa("\x03")}"`);
+
+  for (const persistentVolumeReclaimPolicy of ["Delete", "Retain"])
+    await apply("persistentvolumes/v", "PersistentVolume", "kubectl-patch", {
+      spec: { persistentVolumeReclaimPolicy },
+      status: { phase: "Released" },
+    });
+  expect((await ctl("undo /registry/persistentvolumes/v --force")).code).toBe(1);
 });

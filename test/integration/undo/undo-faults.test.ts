@@ -130,7 +130,7 @@ thorough(
     expect(await Promise.race([inFlight, whole])).toBeUndefined();
     await cluster.kill(leader);
     relay[Symbol.dispose]();
-    expect(await whole).toMatchObject({ code: 0 });
+    expect(await whole).toEqual({ code: 0, stderr: "" });
     expect(await state(etcd(survivor))).toEqual(undone);
   },
   240_000,
