@@ -121,7 +121,7 @@ test("a custom resource whose definition is gone comes back with a lack", () => 
   store.write({ [key]: undefined });
   expect(store.plan()[0]?.omission).toBeUndefined();
   expect(store.plan(undefined, { absent: new Set([definition]) })).toMatchObject([
-    { action: "restore", omission: expect.stringContaining(definition) },
+    { action: "restore", omission: expect.stringContaining("CustomResourceDefinition foos.a.io") },
   ]);
 });
 

@@ -53,8 +53,8 @@ test("a namespace comes back alone, and the preview names the cluster-wide objec
     shop.map((name) => `/registry/${name}=v`).join(" "),
   );
   expect(stdout.match(/^exclude .*|^The selection.*/gm)).toEqual([
-    "exclude /registry/example.com/shop/w (cluster-wide)",
-    "exclude /registry/persistentvolumes/data (cluster-wide)",
+    "exclude shop.example.com w (cluster-wide)",
+    "exclude PersistentVolume data (cluster-wide)",
     "The selection leaves out 3 changed keys.",
   ]);
   expect(stderr).toBe("");

@@ -19,7 +19,7 @@ import { ServerProcess } from "../../support/harness/server-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
 const BIN = join(import.meta.dirname, "../../../bin");
-const COLUMNS = 110;
+const COLUMNS = 120;
 const DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments";
 
 function web(image: string, replicas: number) {

@@ -72,7 +72,7 @@ export const MISTAKES: readonly Mistake[] = [
   },
   {
     command: "kubectl label deployment --all -A team=x",
-    what: /^changed 3 Deployments \(label team\)/,
+    what: /^changed 3 Deployments \(label team=x\)/,
   },
   {
     command: "kubectl delete crd widgets.example.com",
@@ -80,11 +80,11 @@ export const MISTAKES: readonly Mistake[] = [
   },
   {
     command: "helm -n apps upgrade site ./chart --set stage=test",
-    what: /^release site, revision 2: /,
+    what: /^(upgraded|deployed) release site to revision 2: /,
   },
   {
     command: "kubectl -n shop scale deployment web --replicas=0",
-    what: /^changed Deployment web \(replicas\)/,
+    what: /^scaled Deployment web from 2 to 0/,
   },
   { command: "kubectl -n shop delete service web", what: /^deleted Service web/ },
   {
@@ -97,7 +97,7 @@ export const MISTAKES: readonly Mistake[] = [
     what: /^changed Widget n1 \(size\)/,
   },
   { command: "kubectl delete clusterrole reader", what: /^deleted ClusterRole reader/ },
-  { command: "helm -n apps uninstall site", what: /deleted / },
+  { command: "helm -n apps uninstall site", what: /^uninstalled release site/ },
   { command: "kubectl -n shop delete widget --all", what: /^deleted 4 Widgets/ },
   // Its undo deletes, and would share a line with a delete that follows before a clock has moved.
   {

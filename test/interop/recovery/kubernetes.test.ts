@@ -179,7 +179,7 @@ async function revert({ sh }: Kubernetes, { command, what }: Mistake, from: stri
   const newest = JSON.parse(
     await sh(`etcdx changes -w json ${from} >list; grep -v pulse list | grep -m1 by.:`),
   );
-  expect.soft(newest.what, command).toMatch(what);
+  expect.soft(newest.what, `${command}\n${await sh("head -5 list")}`).toMatch(what);
   await sh(`etcdx undo --change ${newest.change} --yes ${from} 2>error && exit
     listed=$(sed -nE 's/^  (as listed|all of them): //p' error | head -1)
     [ -n "$listed" ] || { cat error >&2; exit 1; }
