@@ -173,6 +173,14 @@ async function untilReady({ sh }: Kubernetes) {
   return served(sh);
 }
 
+/** Without an archive, only two renewals of a lease prove a pause. Before them, a delete joins the line of an undo. */
+async function untilPauseIsProven({ sh }: Kubernetes): Promise<void> {
+  const lease = "kubectl -n kube-system get lease kube-controller-manager";
+  const renewals = new Set<string>();
+  const count = async () => renewals.add(await sh(`${lease} -o jsonpath={.spec.renewTime}`)).size;
+  await expect.poll(count, POLL).toBeGreaterThan(2);
+}
+
 /** Finds the mistake as the newest line. If the undo is uncertain of it, this runs the command for that line. */
 async function revert({ sh }: Kubernetes, { command, what }: Mistake, from: string) {
   // The operator's first writes are listed too, until they prove to be frequent.
@@ -215,6 +223,7 @@ withPrograms.each([
     for (const [at, mistake] of MISTAKES.entries()) {
       const { command } = mistake;
       if (hasArchive && at === BEFORE_RESTORE) await restore();
+      if (!hasArchive && / (delete|replace) /.test(command)) await untilPauseIsProven(kubernetes);
       await sh(command);
       expect(await served(sh).catch(() => undefined), command).not.toEqual(before);
       if (hasArchive) {
