@@ -19,7 +19,7 @@ import {
 } from "./pages.ts";
 import { NOT_KNOWN } from "./report.ts";
 import { scenarioSections } from "./scenarios/main.ts";
-import { FIRST_MINUTE, STEADY_ROWS } from "./steady-state.ts";
+import { STEADY_ROWS } from "./steady-state.ts";
 import { VERSION_PATTERN } from "./version.ts";
 
 const SAME = "about the same";
@@ -49,25 +49,28 @@ interface Source {
 
 /** The title, the row and the column of the fault comparison, and the unit. */
 const FAULTS = [
-  ["The leader's process crashes: pause in writes", "kill-leader", "write gap, s"],
   ["The leader's WAL disk stalls: failed requests", "stalled-wal-leader", "failed, %"],
 ] as const;
 /** The title, the row of the steady state, and the unit: for the lightest load, and for the heaviest. */
 const STEADY = [
   [
     ["CPU time of all members", STEADY_ROWS.cpu, "millicores"],
-    ["the same in their first minute", FIRST_MINUTE + STEADY_ROWS.cpu, "millicores"],
-    ["a slow write (p99)", STEADY_ROWS.writeP99, "ms"],
     ["memory of a member", STEADY_ROWS.memory, "MiB"],
   ],
-  [["a typical write", STEADY_ROWS.writeMedian, "ms"]],
+  [],
 ] as const;
 /** The title, the scenario, its row, and the unit. */
 const SCENARIOS = [
-  ["One `etcdctl get`, from start to exit", "ctl-get", "`etcdctl get`, ms", "ms"],
   ["A follower restarts under load", "follower-restart", "until it has caught up, ms", "ms"],
 ] as const;
 
+/** A user's words for the faults and workloads that have had the worst results. */
+const WORDS: Readonly<Record<string, string>> = {
+  "cpu-starvation-leader": "a leader with almost no CPU time",
+  "list-old-revision": "lists at an old revision",
+};
+
+const wordsFor = (name: string) => WORDS[name] ?? `\`${name}\``;
 const numberOf = (cell = "") => Number.parseFloat(cell.replace(/[*,]/g, ""));
 const unique = (texts: readonly string[]) => [...new Set(texts)];
 const listOf = (texts: readonly string[]) => new Intl.ListFormat("en-GB").format(texts);
@@ -87,7 +90,7 @@ function worstFault(part: string): (readonly [string, string, string])[] {
   const { name, heading } = worst;
   if (FAULTS.some(([, row, column]) => row === name && column === heading)) return [];
   return [
-    [`The worst result under a fault, \`${name}\`: ${heading.split(", ")[0]}`, name, heading],
+    [`The worst result under a fault, ${wordsFor(name)}: ${heading.split(", ")[0]}`, name, heading],
   ];
 }
 
@@ -179,7 +182,7 @@ function throughputSource(page: string): Source {
     .toSorted((a, b) => numberOf(a[ratio]) - numberOf(b[ratio]));
   const rows = [
     ...measuredRow(text, MEDIAN_ROW, "Full load: throughput, median of all workloads", "ops/s"),
-    ...measuredRow(text, worst, `Full load: the worst workload, \`${worst}\``, "ops/s"),
+    ...measuredRow(text, worst, `Full load: the worst workload, ${wordsFor(worst)}`, "ops/s"),
   ];
   return { name: "full load", caption: part, rows };
 }

@@ -24,7 +24,11 @@ function requireCached(bundle, cache) {
   const { ino, size, ctimeMs } = fs.statSync(bundle);
   const stamp = stampOf(`${ino} ${size} ${ctimeMs}`);
   const source = fs.readFileSync(bundle);
-  const { program, script, isCached } = run(bundle, source, readCode(cache, stamp, process.getuid()));
+  const { program, script, isCached } = run(
+    bundle,
+    source,
+    readCode(cache, stamp, process.getuid()),
+  );
   const keep = () => {
     if (!isCached) process.once("exit", (code) => code === 0 && writeCode(cache, stamp, script));
   };

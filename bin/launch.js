@@ -20,7 +20,8 @@ function programName() {
 
 /** Undefined unless the words start a member. It is restarted often, and then every write may wait for it. */
 function loadMember(name, words, cache) {
-  const flags = name === "etcd" ? words : name === "etcdx" && words[0] === "server" && words.slice(1);
+  const flags =
+    name === "etcd" ? words : name === "etcdx" && words[0] === "server" && words.slice(1);
   const bundle = path.join(__dirname, "..", "dist", "member.cjs");
   if (!flags || !(flags[0] ?? "-").startsWith("-") || !fs.existsSync(bundle)) return undefined;
   const isCached = !process.env.NODE_DISABLE_COMPILE_CACHE && !process.sourceMapsEnabled;

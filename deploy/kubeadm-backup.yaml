@@ -1,5 +1,5 @@
 # The continuous backup of kubeadm's etcd, as a static pod on one control plane node.
-# docs/continuous-backup.md has the steps.
+# docs/backup.md has the steps.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -1,4 +1,4 @@
-# The continuous backup of an etcd that is reached through a Service. docs/continuous-backup.md has the steps.
+# The continuous backup of an etcd that is reached through a Service. docs/backup.md has the steps.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /**
- * Makes `docs/node-api.md` from the declarations and docstrings of what `etcdx/client` and
+ * Makes `docs/reference/node-api.md` from the declarations and docstrings of what `etcdx/client` and
  * `etcdx/embed` export from `src/library`. TypeDoc needs the JavaScript API of TypeScript, which
  * version 7 does not have.
  */
@@ -30,8 +30,8 @@ const HEAD = `# Node API reference
 
 <!-- Generated from the docstrings in src/library by \`npm run build\`. -->
 
-[Using etcd from Node](node.md) is the guide. The messages and services of the gRPC API, such as
-\`KVService\`, are also exported from \`etcdx/client\`, under their names in [the protocol](../proto).
+[Using etcd from Node](../node.md) is the guide. The messages and services of the gRPC API, such as
+\`KVService\`, are also exported from \`etcdx/client\`, under their names in [the protocol](../../proto).
 `;
 
 /** @throws {Error} for a public declaration without a docstring */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** Makes `oclif.manifest.json` from the commands, and `docs/commands.md` from that manifest. */
+/** Makes `oclif.manifest.json` from the commands, and `docs/reference/commands.md` from that manifest. */
 import {
   commandHelp,
   createManifest,
@@ -44,7 +44,7 @@ export function commandFiles(version: string): Record<string, string> {
   const manifest = createManifest(topics, others, version);
   return {
     "oclif.manifest.json": `${JSON.stringify(manifest, undefined, 2)}\n`,
-    "docs/commands.md": reference(manifest),
+    "docs/reference/commands.md": reference(manifest),
   };
 }
 

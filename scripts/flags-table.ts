@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes the table of the server's flags to docs/flags.md, between its markers. With --check it
+// Writes the table of the server's flags to docs/reference/flags.md, between its markers. With --check it
 // only compares, and fails if there is a difference.
 
 import { readFileSync, writeFileSync } from "node:fs";
@@ -10,7 +10,7 @@ import { flagTable } from "../src/server/config/flag-table.ts";
 import { proofs } from "../test/integration/flags/proofs.ts";
 
 const root = join(import.meta.dirname, "..");
-const document = join(root, "docs/flags.md");
+const document = join(root, "docs/reference/flags.md");
 const openMark = "<!-- flags: written by scripts/flags-table.ts -->";
 const closeMark = "<!-- /flags -->";
 
@@ -72,6 +72,6 @@ const after = before.slice(0, open) + render() + before.slice(close + closeMark.
 if (!process.argv.includes("--check")) {
   writeFileSync(document, after);
 } else if (after !== before) {
-  console.error("docs/flags.md is out of date: run node scripts/flags-table.ts");
+  console.error("docs/reference/flags.md is out of date: run node scripts/flags-table.ts");
   process.exitCode = 1;
 }

@@ -165,6 +165,7 @@ test.each(["7 | 0", "0 | 7"])("the README shows the failed requests %s", (cells)
 test("the README's table follows from the published pages", () => {
   const derived = headline(readPage("bench/README.md"), readPage("bench/fault-comparison.md"));
   expect(partOf(readPage("README.md"), "results").trim()).toBe(derived);
+  expect(rowsOf(derived).length).toBeLessThanOrEqual(8);
 });
 
 test("each point of the chart is at the labels of its load and its value", () => {

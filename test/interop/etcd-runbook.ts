@@ -11,7 +11,7 @@ export async function etcdRunbook(
   options: string,
 ): Promise<Runbook> {
   const book = await Runbook.create();
-  book.follow("tls.md", "Create certificates");
+  book.follow("security.md", "Create certificates");
   for (const machine of [1, 2, 3]) {
     const config = configOf(machine).replace(/^backup-dir.*/ms, options);
     book.write(machine, "/etc/etcd.yml", config.replace("etcdx/data", "etcd"));

@@ -17,7 +17,7 @@ test.runIf(orLeftOut(isOnNode, NO_NODE))(
     const namespace = await Namespace.forTest("backup");
     await namespace.run(`kubectl create secret generic root --from-literal=password=secret
     ${INSTALL} --set auth.rootPasswordSecret=root --wait`);
-    const [start] = procedure("In a StatefulSet", "continuous-backup.md");
+    const [start] = procedure("In a StatefulSet", "reference/continuous-backup.md");
     await namespace.run(start?.replace("/opt/etcdx", ROOT), { IMAGE: "etcdx", PASSWORD: "secret" });
     const put = async (key: string): Promise<string> =>
       JSON.parse(await namespace.run(`${ETCDX} ctl put ${key} kept -w json`)).header.revision;

@@ -55,7 +55,9 @@ test.runIf(canRun)("keys, users and permissions move from Bitnami's chart", asyn
     ${old} role grant-permission app --prefix readwrite key && ${old} auth enable`);
   await release.run(`${old} --user app:second put key-2 b`);
 
-  const output = await release.run(procedure("Move the data", "bitnami.md").join(""), { OLD });
+  const output = await release.run(procedure("Move the data", "reference/bitnami.md").join(""), {
+    OLD,
+  });
   expect(output).toMatch(/app\nroot\n"Revision" : \d{14}/);
   expect(await release.pods()).toEqual([true, true, true]);
   const app = "kubectl exec etcd-2 -c etcd -- etcdx ctl --user app:second";

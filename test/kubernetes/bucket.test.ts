@@ -76,7 +76,8 @@ test.runIf(canRun).each(HELMS)(
 
     const leader = await release.leader();
     const upgrade = `${UPGRADE} --set flags.snapshot-count=5000 --wait --timeout 15m`;
-    const script = helm === 3 ? procedure("Restart the pods").join("") : upgrade;
+    const script =
+      helm === 3 ? procedure("Restart the pods", "reference/kubernetes.md").join("") : upgrade;
     const { fewest, stopped } = await release.underWrites(() => release.complete(script));
     expect([fewest, stopped.length, stopped.at(-1)]).toEqual([2, 3, leader]);
 
@@ -92,7 +93,10 @@ test.runIf(canRun).each(HELMS)(
       .poll(() => release.run(`${inPod} snapshot list s3://my-backups/etcd -w table`))
       .toMatch(new RegExp(`revision ${revision + 1}\\b`));
 
-    const [rehearse, endRehearsal] = procedure("With a second release", "restore.md");
+    const [rehearse, endRehearsal] = procedure(
+      "Rehearse a restore with a second release",
+      "reference/kubernetes.md",
+    );
     await release.createCertificates("trial-etcd");
     expect(await release.run(rehearse)).toContain(`to revision ${revision + 1}`);
     await expect
@@ -102,7 +106,7 @@ test.runIf(canRun).each(HELMS)(
     const records = await release.run("ls s3/my-backups/etcd/.records");
     expect(records.match(/^timeline-/gm)).toHaveLength(1);
 
-    const [, , uninstall, install, , finish] = procedure("The Helm chart", "restore.md");
+    const [, , uninstall, install, , finish] = procedure("Restore a release");
     await release.run(`${uninstall} kubectl delete pvc --all`);
     await release.run("helm install etcd deploy/helm/etcdx -f values.yaml");
     await expect

@@ -86,8 +86,8 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
   });
 
   test("follows OnDelete that kubectl has set, and terminates no ready pod while another is down", async () => {
-    const [, optIn] = procedure("The plain manifest");
-    const [, optOut] = procedure("Update strategies");
+    const [, optIn] = procedure("The plain manifest", "reference/kubernetes.md");
+    const [, optOut] = procedure("Update strategies", "reference/kubernetes.md");
     await release.run(optIn);
     const REVISION = await release.revision();
     const repair = await release.detachVolume("etcd-1");
@@ -107,7 +107,10 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
     await release.run("kubectl delete pod etcd-2 --wait=false");
     await expect.poll(() => fetch(`http://etcd-2.etcd.${release.name}.svc:2382`)).toBeTruthy();
     // The command's own process may be killed with the container.
-    await release.run(`${procedure("Terminating pods").join().trim()} || true`, { POD: "etcd-2" });
+    await release.run(
+      `${procedure("Terminating pods", "reference/kubernetes.md").join().trim()} || true`,
+      { POD: "etcd-2" },
+    );
     await expect.poll(() => uid("etcd-2")).not.toBe(before);
 
     await release.run("kubectl wait pod/etcd-2 --for condition=Ready --timeout 200s");

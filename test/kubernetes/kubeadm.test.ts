@@ -27,7 +27,7 @@ const canRun =
   orLeftOut(isOnNode, NO_NODE) &&
   orLeftOut(existsSync(ETCD), "etcd is missing: npm run interop:build");
 
-const OBSERVER_STEPS = procedure("With kubeadm", "observer.md");
+const OBSERVER_STEPS = procedure("With kubeadm", "reference/observer.md");
 
 function observerIsCurrent(): Promise<void> {
   const restorable = () => readMetric("127.0.0.1:2391", "etcdx_observer_restorable_seconds");
@@ -57,7 +57,7 @@ async function observe(node: Namespace): Promise<void> {
 
 test.runIf(canRun)("the static pod of etcdx backup serves an undo", async () => {
   const node = await Namespace.forTest("static-backup");
-  const [start] = procedure("With kubeadm", "continuous-backup.md");
+  const [start] = procedure("With kubeadm", "reference/continuous-backup.md");
   onTestFinished(
     async () => void (await shell("rm -f /etc/kubernetes/manifests/etcdx-backup.yaml")),
   );

@@ -24,7 +24,7 @@ const PODS = ["etcd-0", "etcd-1", "etcd-2"];
 describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release with a large store", () => {
   let release: Namespace;
   const replace = procedure("Replace a lost volume or node").join().trim();
-  const [restart = "", restarted] = procedure("Restart the pods");
+  const [restart = "", restarted] = procedure("Restart the pods", "reference/kubernetes.md");
   const isReplaced = (pod: string, uid: string) =>
     expect.poll(() => release.uid(pod)).not.toBe(uid);
 

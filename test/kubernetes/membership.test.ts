@@ -62,7 +62,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
   });
 
   test("creates no cluster after the loss of all data, and restores a backup", async () => {
-    const [list, copy, uninstall, , install] = procedure("The Helm chart", "restore.md");
+    const [list, copy, uninstall, , install] = procedure("Restore a release");
     const before = await release.read();
     const newest = async () => {
       const script = "kubectl exec etcd-$i -c etcd -- etcdx util snapshot list /backups/etcd";

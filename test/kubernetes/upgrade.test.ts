@@ -33,7 +33,7 @@ const ONLY_ONE_FITS = JSON.stringify({
 describe.runIf(orLeftOut(isOnNode, NO_NODE)).each(HELMS)("with Helm %i, a release", (helm) => {
   let release: Namespace;
   const [upgrade, rollback] = procedure("Upgrade");
-  const [optIn = ""] = procedure("Update strategies");
+  const [optIn = ""] = procedure("Update strategies", "reference/kubernetes.md");
   const record = () => release.run("kubectl get configmap etcd-state -o jsonpath={.data.created}");
   const strategy = () =>
     release.run("kubectl get sts etcd -o jsonpath={.spec.updateStrategy.type}");
@@ -56,7 +56,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE)).each(HELMS)("with Helm %i, a releas
   test("gets larger volumes after a restart by kubectl", async () => {
     const created = await record();
     for (const heading of ["Restart the pods", "Enlarge the volumes"]) {
-      const script = procedure(heading).join("");
+      const script = procedure(heading, "reference/kubernetes.md").join("");
       const outcome = await release.underWrites(() => release.complete(script));
       expect(inAnyOrder(outcome)).toEqual(EACH_ONCE);
     }

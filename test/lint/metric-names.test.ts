@@ -14,7 +14,7 @@ test("the monitoring page and the alert rules name metrics that exist, and all o
     );
   // Client threads serve the last one themselves, while the main thread is blocked.
   const known = [...Object.keys(metricTable), "etcdx_member_silent_seconds"];
-  const page = namesIn("docs/monitoring.md");
+  const page = namesIn("docs/reference/monitoring.md");
   const named = [...page, ...namesIn("deploy/prometheus-alerts.yml")];
   expect(named.filter((name) => !known.includes(name))).toEqual([]);
   expect(known.filter((name) => name.startsWith("etcdx_") && !page.includes(name))).toEqual([]);

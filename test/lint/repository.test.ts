@@ -11,7 +11,7 @@ import {
   checkDoors,
   checkSharedCode,
 } from "./rules-imports.ts";
-import { checkLinks, checkReach } from "./rules-links.ts";
+import { checkLinks, checkNamedPages, checkReach } from "./rules-links.ts";
 import {
   checkConnections,
   checkLeftOut,
@@ -53,6 +53,10 @@ describe("the repository", () => {
   test("has no leftover markers", () => expectNone(checkMarkers([...files, ...documents])));
   test("says why it leaves tests out", () => expectNone(checkLeftOut(files)));
   test("has documents whose links lead somewhere", () => expectNone(checkLinks(documents)));
+  test("names only pages and headings that the manual has", () => {
+    const shipped = readSources(["src", "bin", "deploy"], [""]);
+    expectNone(checkNamedPages(shipped, documents));
+  });
   test("has no generated block that is empty, or has figures without a version", () =>
     expectNone(checkBlocks(documents)));
   test("has a manual whose pages are two links from its first one", () => {

@@ -33,6 +33,24 @@ export function checkLinks(
   );
 }
 
+/** Finds the pages and headings of the manual that code or deployment files name, and that are not there. */
+export function checkNamedPages(
+  files: readonly SourceFile[],
+  documents: readonly SourceFile[],
+): Violation[] {
+  const anchors = new Map(documents.map(({ path, text }) => [path, anchorsOf(text)]));
+  return files.flatMap(({ path, text }) =>
+    text.split("\n").flatMap((content, index) =>
+      [...content.matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]
+        .filter(([, page = "", anchor]) => {
+          const known = anchors.get(page);
+          return known === undefined || (anchor !== undefined && !known.has(anchor));
+        })
+        .map(([name]) => ({ path, line: index + 1, message: `names ${name}, which is not there` })),
+    ),
+  );
+}
+
 /** Finds documents that cannot be reached from the first one with at most `linksMax` links. */
 export function checkReach(
   documents: readonly SourceFile[],

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { banRules, importRules } from "./import-rules.ts";
 import { checkBans, checkDirections, checkDoors, checkSharedCode } from "./rules-imports.ts";
-import { checkLinks } from "./rules-links.ts";
+import { checkLinks, checkNamedPages } from "./rules-links.ts";
 import { checkLeftOut, checkLicence, checkMarkers, checkTags } from "./rules-text.ts";
 import { formatViolations } from "./source-files.ts";
 import { parse } from "./syntax.ts";
@@ -127,6 +127,15 @@ test("a link to a heading that is gone is found, in this document and in another
     { path: "docs/y.md", text: "## Here\n```sh\n# gone\n```\n" },
   ];
   expect(checkLinks(documents, () => true).map(({ line }) => line)).toEqual([2, 3]);
+});
+
+test("a page or a heading that a message names, and that is gone, is found", () => {
+  const text = "docs/y.md#here\ndocs/y.md#gone\ndocs/z.md\ndocs/y.md.";
+  const found = checkNamedPages(
+    [{ path: "src/a.ts", text }],
+    [{ path: "docs/y.md", text: "# Here" }],
+  );
+  expect(found.map(({ line }) => line)).toEqual([2, 3]);
 });
 
 test("a file in cli that only one command reaches is found", () => {

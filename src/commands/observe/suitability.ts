@@ -11,7 +11,7 @@ import type { Cluster } from "./cluster.ts";
 
 /** The keys that are read below each prefix, without their values. */
 const KEYS_MAX = 100;
-const PAGE = "docs/observer.md#where-it-cannot-be-used";
+const PAGE = "docs/reference/observer.md#where-it-cannot-be-used";
 
 interface Sign {
   readonly text: string;

@@ -86,7 +86,7 @@ function twinServers({ url, behind = "", memberId }: EndpointFacts): Outcome {
     evidence: `${url} and ${behind} respond as member ${memberId}, but ${url} has an older revision`,
     advice: "If they should be one cluster, this is a split brain. To compare them:",
     command: statusAt([url, behind]),
-    page: "clusters.md#split-brain",
+    page: "reference/clusters.md#split-brain",
   };
 }
 
@@ -114,7 +114,7 @@ export const oneCluster: Rule = (facts) => {
       text: "Only if several lead and each accepts writes, stop the clients, and save each side:",
       command: "etcdx ctl snapshot save FILE",
     },
-    page: "clusters.md#split-brain",
+    page: "reference/clusters.md#split-brain",
   };
 };
 
@@ -207,7 +207,7 @@ export const quorum: Rule = (facts) => {
         text: "Only if their data is lost, recover from a member that is left, or restore the archive of an observer or of etcdx backup, as the manual describes. Both can lose writes:",
         command: "etcdx util recover --help",
       },
-      page: "disaster-recovery.md#recover-from-quorum-loss",
+      page: "restore.md#recover-from-quorum-loss",
     };
   }
   if (facts.leader !== undefined) return PASSED;
@@ -332,7 +332,7 @@ export const voterCount: Rule = (facts) => {
     evidence: `it tolerates no more failures than with ${length - 1}, and needs ${majorityOf(length)} for a quorum`,
     advice: "The number of voters is even. See the members, before you add or remove one:",
     command: MEMBER_LIST,
-    page: "clusters.md#high-availability-and-fault-tolerance",
+    page: "clusters.md#choose-the-number-of-members",
   };
 };
 

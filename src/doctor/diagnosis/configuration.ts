@@ -18,7 +18,7 @@ import {
 
 const DAY_MS = 86_400_000;
 const EXPIRY = { warningMs: 30 * DAY_MS, criticalMs: 7 * DAY_MS };
-const UPGRADE_PAGE = "clusters.md#rolling-restart-and-rolling-upgrade";
+const UPGRADE_PAGE = "members.md#rolling-restart-and-rolling-upgrade";
 
 export const certificates: Rule = (facts) => {
   const reported = facts.members.flatMap((member) =>
@@ -42,7 +42,7 @@ export const certificates: Rule = (facts) => {
       advice:
         "Renew the certificates, with etcdx init renew if init made them. The dates of a file:",
       command: "openssl x509 -noout -subject -enddate -in FILE",
-      page: "tls.md#certificate-rotation",
+      page: "security.md#certificate-rotation",
     };
   });
 };

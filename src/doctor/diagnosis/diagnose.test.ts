@@ -588,6 +588,8 @@ test.each<[string, number, number, number, boolean, string?]>([
 
 test("a login that fails without a leader points to the steps for a blocked join", () => {
   const told = (problem: string) => diagnose({ ...healthyFacts(), members: [], problem }).problem;
-  expect(told("the cluster has no leader")).toContain("observer.md#a-new-member-cannot-join");
+  expect(told("the cluster has no leader")).toContain(
+    "reference/observer.md#a-new-member-cannot-join",
+  );
   expect(told("no member has responded")).toBe("no member has responded");
 });

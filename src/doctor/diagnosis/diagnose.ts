@@ -132,7 +132,7 @@ function addressed(finding: DoctorFinding, facts: Facts): DoctorFinding {
 /** A login needs a quorum, so with passwords the member list cannot show a blocked join. */
 const withJoinAdvice = (problem: string): string =>
   problem.includes("no leader")
-    ? `${problem}. If a member was just added beside an observer, its --initial-cluster must list the observer: see docs/observer.md#a-new-member-cannot-join`
+    ? `${problem}. If a member was just added beside an observer, its --initial-cluster must list the observer: see docs/reference/observer.md#a-new-member-cannot-join`
     : problem;
 
 export function diagnose(all: Facts): Diagnosis {

@@ -146,7 +146,7 @@ export const migration: Rule = (facts) => {
     advice:
       "First resolve any findings of the check compatibility. Before each member, run the preflight on its machine, with its flags:",
     command: "etcdx server --check-config --config-file FILE",
-    page: "migration.md#the-preflight",
+    page: "reference/migration.md#the-preflight",
   } as const;
   return answer === "Unknown" ? [finding, skipped(reason)] : finding;
 };

@@ -89,6 +89,6 @@ export const twoAlarms: Rule = ({ members, alarms = [] }) => {
     evidence: `${namesOf(old)} can apply writes that later versions reject`,
     advice: "Stop the clients until all alarms are disarmed. Then compare the members' data:",
     command: "etcdx ctl endpoint hashkv --cluster",
-    page: "migration.md#requests-that-older-releases-apply-differently",
+    page: "reference/migration.md#requests-that-older-releases-apply-differently",
   };
 };

@@ -33,7 +33,7 @@ export function blockedJoins(facts: Facts): DoctorFinding[] {
         "Or remove the observer, which ends its backups, and then start the new member unchanged:",
         `etcdx ctl member remove ${shellWord(first.id)}`,
       ),
-      page: "observer.md#a-new-member-cannot-join",
+      page: "reference/observer.md#a-new-member-cannot-join",
     }));
 }
 
@@ -55,7 +55,7 @@ export function hungTransfers({ leader, members, blockedTransfers = [] }: Facts)
         text: `Only if the receiver's machine is out of reach, kill and restart ${sender}. It loses no acknowledged write:`,
         command: "systemctl kill --signal=KILL etcd; systemctl restart etcd",
       },
-      page: "observer.md#a-hung-transfer-blocks-the-leader",
+      page: "reference/observer.md#a-hung-transfer-blocks-the-leader",
     };
   };
   // A learner responds only to the leader, and the sender may be a former leader.

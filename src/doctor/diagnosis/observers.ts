@@ -26,7 +26,7 @@ type Report = NonNullable<MetricFacts["observer"]>;
 
 /** The alert EtcdObserverBehind has the same limit. */
 const LAG_MS_MAX = 30_000;
-const STEPS = { command: MEMBER_LIST, page: "observer.md#problems" };
+const STEPS = { command: MEMBER_LIST, page: "reference/observer.md#problems" };
 const LOCAL_RULES: readonly Rule[] = [
   upkeep.backupAttempts,
   upkeep.archive,

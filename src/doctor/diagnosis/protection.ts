@@ -30,7 +30,7 @@ export const protection: Rule = (facts) => {
     ? [currency(facts, found, timeline), ...weaknesses(facts, timeline)]
     : [absent];
   const command = `etcdx util snapshot list ${shellWord(location)} -w table`;
-  return problems.map((each) => ({ ...each, command, page: "continuous-backup.md#monitor-it" }));
+  return problems.map((each) => ({ ...each, command, page: "backup.md#monitor-the-backups" }));
 };
 
 function currency({ revision }: Facts, found: ProtectionFacts, { id, end }: Timeline): Problem {

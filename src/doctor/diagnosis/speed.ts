@@ -200,7 +200,7 @@ export const busyThread = eachWith("metrics", (_, { blockedMs, busyThread: busy 
     evidence: `its main thread, which also serves the clients, was busy for ${Math.round(100 * busy.ratio)}% of the last minute`,
     advice: `Restart it with --client-threads=-1, which starts ${busy.advisedThreads} there. Its load:`,
     command: "etcdx top",
-    page: "tuning.md#client-threads",
+    page: "reference/tuning.md#client-threads",
   };
 });
 
@@ -242,7 +242,7 @@ export const clocks = eachWith("metrics", ({ name }, { clockAheadMs }, { members
     evidence: `the time in its HTTP responses is ${apart}`,
     advice: `Its clock is ${apart}: turn on NTP. On its machine:`,
     command: "timedatectl status",
-    page: "doctor.md#checks",
+    page: "reference/doctor.md#checks",
   };
 });
 
@@ -270,7 +270,7 @@ export const load: Rule = ({ load, members }) => {
       evidence: `${Math.floor(share * 100)}% of it, with ${countText(reads)} reads, ${countText(writes)} writes and ${bytesText(bytes)} a second; ${effect}`,
       advice: "See whether its load is intended, before you limit it. Key 6 shows its prefixes:",
       command: "etcdx top",
-      page: "tuning.md#rate-limits",
+      page: "reference/tuning.md#rate-limits",
     },
     rest,
   ];

@@ -64,7 +64,7 @@ const DISK_STEPS = {
   advice:
     "Its disk is nearly full: remove other files, lower --max-wals, or enlarge the volume. On its machine:",
   command: "df -h",
-  page: "space.md#free-disk-space",
+  page: "reference/space.md#free-disk-space",
 };
 /** A compaction frees pages of the file, and makes its copy smaller. It frees no disk space. */
 const STORE_ADVICE =
@@ -337,7 +337,7 @@ export const prefixQuotas = eachWith("metrics", (_, { prefixes }) => {
     evidence: `${named.join(", ")}, history included`,
     advice: `${fullest.prefix} needs space. Deleted keys free it at the next compaction. Its folders:`,
     command: du(fullest.prefix),
-    page: "space.md#limit-a-prefix",
+    page: "reference/space.md#limit-a-prefix",
   };
 });
 

@@ -16,7 +16,7 @@ const REJOIN_SHOWN_MS = 86_400_000;
 const BACKUP_WARNING = {
   severity: "warning",
   command: "etcdx util snapshot list BACKUP_DIR -w table",
-  page: "backup.md#scheduled-backups",
+  page: "backup.md#let-etcdx-members-save-backups",
 } as const;
 
 /** A backup is stale after two intervals, and a minute for saving and uploading it. */
@@ -65,7 +65,7 @@ export const archive = eachEtcdx(NO_BACKUPS, (metrics) => {
 
 export const gaps = eachEtcdx(NO_BACKUPS, (metrics) => {
   const { isUnprotected, gaps = [] } = metrics;
-  const steps = { ...BACKUP_WARNING, page: "point-in-time-recovery.md#gaps" };
+  const steps = { ...BACKUP_WARNING, page: "reference/archive.md#gaps" };
   if (isUnprotected) {
     return {
       ...steps,
@@ -134,7 +134,7 @@ export const corruption = eachEtcdx(NO_SCRUBS, ({ corruptFile }) => {
     evidence: `in ${corruptFile}, during the last day`,
     advice: `It has found corruption in ${corruptFile}; see its server log. Check its disk:`,
     command: "dmesg --level=err,warn",
-    page: "corruption.md",
+    page: "reference/corruption.md",
   };
 });
 
@@ -165,7 +165,7 @@ export const scrubAge = eachEtcdx(NO_SCRUBS, ({ scrubOverdueMs }, name) => {
     evidence: `its scrub has exceeded --scrub-interval by ${spanText(scrubOverdueMs)}`,
     advice: "Its scrub is overdue: its disk is too slow for the interval. On its machine:",
     command: "iostat -x 1",
-    page: "corruption.md#the-scrubber",
+    page: "reference/corruption.md#the-scrubber",
   };
 });
 
@@ -178,7 +178,7 @@ export const auditLog = eachWith("metrics", (_, { isAuditFailing }) => {
     evidence: "it drops records, or rejects requests with --audit-log-on-failure=reject",
     advice: "It cannot write its audit log; its server log has the cause. On its machine:",
     command: "df -h",
-    page: "audit.md#a-full-or-stalled-disk",
+    page: "reference/audit.md#a-full-or-stalled-disk",
   };
 });
 
@@ -192,6 +192,6 @@ export const memory = eachWith("metrics", (_, { anonymousMemory }) => {
     evidence: `it uses ${bytesText(usedBytes)} of ${bytesText(limitBytes)}`,
     advice: "It may be OOM-killed: raise its memory limit. Key 6 shows the busiest clients:",
     command: "etcdx top",
-    page: "tuning.md#memory",
+    page: "reference/tuning.md#memory",
   };
 });

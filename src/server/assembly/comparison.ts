@@ -24,7 +24,7 @@ const CALLER = "assembly/comparison.ts";
 /** A peer hashes this much in a second even from a slow disk, which extends the wait for its response. */
 const HASHED_BYTES_PER_MS = 10_000;
 const DISPUTE_REMEDY =
-  "start the missing members, whose keys decide; if none can, see docs/corruption.md#if-no-majority-decides";
+  "start the missing members, whose keys decide; if none can, see docs/reference/corruption.md#if-no-majority-decides";
 
 /** The result is not running yet. */
 export function buildComparison(

@@ -8,7 +8,7 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, openSync, readdirSync, readFileSync } from "node:fs";
+import { cpSync, globSync, openSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { expect, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
@@ -31,8 +31,8 @@ const MEMBER = /(?<=\b)(?:10\.0\.0\.\d|localhost):2379\b/g;
 type Mark = "" | " stopped" | " alone";
 
 function pagesWith(mark: Mark): { readonly name: string; readonly script: string }[] {
-  return readdirSync(docs)
-    .filter((name) => name.endsWith(".md"))
+  return globSync(["*.md", "reference/*.md"], { cwd: docs })
+    .sort()
     .map((name) => ({ name, script: scriptOf(name, mark) }))
     .filter(({ script }) => script !== "");
 }
@@ -41,7 +41,7 @@ function scriptOf(page: string, mark: Mark): string {
   const blocks = blocksOf(page).filter((block) => block.mark === `sh${mark}`);
   const script = blocks.map(({ text }) => text).join("");
   // The page must not save the backup itself: pasted during an incident, that would overwrite the good one.
-  const needsBackup = page === "changes.md" && mark === "";
+  const needsBackup = page === "reference/changes.md" && mark === "";
   return needsBackup ? `etcdx ctl snapshot save backup.db\n${script}` : script;
 }
 
@@ -133,6 +133,27 @@ test(
   },
   TIMEOUT_MS,
 );
+
+test("the README's commands print what it shows", { timeout: TIMEOUT_MS }, async () => {
+  const { text = "" } = blocksOf("../README.md").find(({ mark }) => mark === "console") ?? {};
+  const commands = [...text.matchAll(/^\$ (.*)$/gm)].map(
+    ([line, words]) => `echo '${line}'; ${words}`,
+  );
+  const output = join(tempDir(), "output");
+  const server = await ServerProcess.start(command, {});
+  try {
+    const environment = { ETCDCTL_ENDPOINTS: `127.0.0.1:${server.ports.client}` };
+    await run(`exec > ${output} 2>&1; set +x; ${commands.join("\n")}`, {
+      shell: BASH,
+      environment,
+    });
+  } finally {
+    await server.dispose();
+  }
+  const withoutTimes = (lines: string) => lines.replace(/\d\d:\d\d:\d\d/g, "TIME");
+  expect(commands).toHaveLength(5);
+  expect(withoutTimes(readFileSync(output, "utf8"))).toBe(`+ set +x\n${withoutTimes(text)}`);
+});
 
 test.each(sampleOf(pagesWith(" stopped"), 2))(
   "the commands of $name work on the files of a stopped member",

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // @module-tag operations
 //
-// Follows docs/init.md. Beyond its commands, only the lines that `etcdx init` prints are run.
+// Follows docs/clusters.md. Beyond its commands, only the lines that `etcdx init` prints are run.
 
 import { test } from "vitest";
 import { requireFreshBuild } from "../../support/harness/fresh-build.ts";
@@ -31,17 +31,17 @@ test.runIf(boots)(
   options,
   async () => {
     const book = await runbook();
-    book.follow("init.md", "Create a cluster");
+    book.follow("clusters.md", "Create it with `etcdx init`");
     book.add(`${EXPECT_GREETING}; etcdx top --once`);
-    book.follow("init.md", "Add a client");
+    book.follow("security.md", "Add a client");
     const app = "etcdx ctl --client-config=etcdx-cluster/clients/app/client.json";
     book.add(`fails_with "permission denied" ${app} put greeting changed`);
     if (isThorough) {
       book.add("echo 'max-txn-ops: 77' >>/etc/etcdx.yml", 1);
-      book.follow("init.md", "Renew certificates");
+      book.follow("security.md", "Renew certificates");
       book.add('grep -q "max-txn-ops: 77" /etc/etcdx.yml', 1);
       book.add("cmp etcdx-cluster/n1/server.pem /etc/etcdx/server.pem", 1);
-      book.follow("init.md", "Add, remove or replace a member");
+      book.follow("members.md", "Add, remove or replace a member of an `etcdx init` cluster");
       book.add(`[ "$(etcdx ctl member list | cut -d, -f3 | sort | xargs)" = "n1 n2 n4" ]`);
       book.add(`etcdx ctl --endpoints=https://10.0.0.4:2379 get greeting | grep hello`);
     }

@@ -74,7 +74,7 @@ test.runIf(canRun)(
     etcdx ctl lease timetolive $lease --keys | grep -F '[leased]'
     etcdx ctl --client-config=etcdx-cluster/clients/app/client.json get /app/greeting | grep hello`);
 
-    book.follow("restore.md", "On a spare machine");
+    book.follow("restore.md", "Rehearse a restore");
     book.add(`etcdx ctl --client-config=trial/admin/client.json get /app/greeting | grep hello
     on 4 'logged etcdx "made a backup"'
     ssh root@10.0.0.4 systemctl stop etcdx

@@ -20,7 +20,7 @@ const runsAll = boots && orLeftOut(isThorough, "the manual's longer procedures n
 async function tlsCluster(settings = ""): Promise<Runbook> {
   const book = await Runbook.create();
   for (const machine of [1, 2, 3]) install(book, machine, configOf(machine) + settings);
-  book.follow("tls.md", "Create certificates");
+  book.follow("security.md", "Create certificates");
   book.follow("clusters.md", "Set up a cluster with your own CA");
   book.add("etcdx ctl put a 1");
   return book;
@@ -32,8 +32,16 @@ function loseDisk(book: Runbook, machine: number): void {
 
 test.runIf(boots)("a cluster with TLS is set up and restarted", options, async () => {
   const book = await tlsCluster();
-  if (isThorough) book.follow("clusters.md", "Rolling restart and rolling upgrade");
+  if (isThorough) book.follow("members.md", "Rolling restart and rolling upgrade");
   book.add(expectKeys("https", "a"));
+  await book.run();
+});
+
+test.runIf(runsAll)("a failed disk is replaced", options, async () => {
+  const book = await tlsCluster();
+  book.add("systemctl stop etcdx; rm -r /var/lib/etcdx/data; chown root: /var/lib/etcdx", 3);
+  book.follow("members.md", "Replace a failed disk", 3, [1, 3]);
+  book.add(`etcdx ctl put b 1\n${expectKeys("https", "a b")}`);
   await book.run();
 });
 
@@ -42,7 +50,7 @@ test.runIf(runsAll)("a lost member is replaced", options, async () => {
   loseDisk(book, 3);
   const config = configOf(4).replace("n3=https://10.0.0.3", "n4=https://10.0.0.4");
   install(book, 4, `${config}initial-cluster-state: existing\n`);
-  const certificates = blocksOf("tls.md", "Create certificates")[0]?.text ?? "";
+  const certificates = blocksOf("security.md", "Create certificates")[0]?.text ?? "";
   book.add(/^for i in .*?^done$/ms.exec(certificates)?.[0].replace("1 2 3", "4") ?? "false");
   book.add("scp ca.pem n4.pem n4.key root@10.0.0.4:/etc/etcdx/");
   book.follow("members.md", "Replace a member");
@@ -55,7 +63,7 @@ test.runIf(runsAll)("a cluster recovers from quorum loss", options, async () => 
   const book = await tlsCluster();
   book.add(expectKeys("https", "a"));
   for (const machine of [2, 3]) loseDisk(book, machine);
-  book.follow("disaster-recovery.md", "Recover from quorum loss");
+  book.follow("restore.md", "Recover from quorum loss");
   book.add(`etcdx ctl put b 1\n${expectKeys("https", "a b")}`);
   await book.run();
 });

@@ -20,7 +20,7 @@ test.runIf(boots)(
   async () => {
     const book = await Runbook.create();
     book.add(`${LONG_TIMEOUTS}${CHECKS}
-    ${blocksOf("tls.md", "Create certificates")[0]?.text.replace("1 2 3", "1 4")}
+    ${blocksOf("security.md", "Create certificates")[0]?.text.replace("1 2 3", "1 4")}
     export ETCDCTL_ENDPOINTS=https://10.0.0.1:2379 ETCDCTL_CACERT=ca.pem ETCDCTL_CERT=root.pem ETCDCTL_KEY=root.key`);
     install(book, 1, configOf(1).replace(/,n2=.*/, ""));
     const [, start] = blocksOf("clusters.md", "Set up a cluster with your own CA");
@@ -57,7 +57,7 @@ test.runIf(boots)(
     book.add(
       'sleep() { [ "$(property etcdx-backup NRestarts)" = 0 ] || exit 1; command sleep "$@"; }',
     );
-    book.follow("continuous-backup.md", "Start it", 4, [0, 3]);
+    book.follow("backup.md", "Back up any etcd", 4, [0, 3]);
     book.add("unset -f sleep");
     book.add(
       `expect_user etcdx-backup; etcdx ctl get a --snapshot /var/lib/etcdx-backup/backups/*.db | grep kept

@@ -60,7 +60,12 @@ test("changes needs no backup where segments have digests", { timeout: 300_000 }
 
   // The margin of a reading then begins after that segment.
   await recorded.start(recipients);
-  const later = await churn(recorded.cluster.endpoints[0] ?? "", { ...bulk, prefix: "/registry/events/n/", puts: 2100, keys: 1 });
+  const later = await churn(recorded.cluster.endpoints[0] ?? "", {
+    ...bulk,
+    prefix: "/registry/events/n/",
+    puts: 2100,
+    keys: 1,
+  });
   await recorded.put("/app/d", "v");
   await recorded.restorable();
   await recorded.stop();

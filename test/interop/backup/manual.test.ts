@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // @module-tag recovery
 //
-// Follows docs/continuous-backup.md, and the undo and the restore that it links to, through five mistakes.
+// Follows docs/backup.md, and the undo and the restore that it links to, through five mistakes.
 // The members run under systemd, with mutual TLS and authentication.
 
 import { readFileSync } from "node:fs";
@@ -13,7 +13,7 @@ import { orLeftOut } from "../../support/harness/left-out.ts";
 import { etcdRunbook } from "../etcd-runbook.ts";
 import { RELEASES } from "../observer/observed-cluster.ts";
 
-const PAGE = "continuous-backup.md";
+const PAGE = "backup.md";
 const UNDO = ["changes.md", "Bring back deleted keys", 4] as const;
 const RESTORE = ["restore.md", "Members of etcd", 4, [0, 4]] as const;
 const CHECKS = `
@@ -41,11 +41,11 @@ test.runIf(orLeftOut(canBoot(), NO_MACHINES)).each(RELEASES)(
     book.add(CHECKS);
     // Only root can read the credentials, as on most platforms.
     book.add("mkdir -m 700 /etc/etcdx; install -m 600 ca.pem root.pem root.key /etc/etcdx", 4);
-    book.follow(PAGE, "Start it", 4, [0, 3]);
+    book.follow(PAGE, "Back up any etcd", 4, [0, 3]);
     book.follow(PAGE, "Verify the files");
     // On a busy machine, `doctor` rightly warns of slow members.
     book.add('etcdx() { command etcdx "$@" || [ $1 = doctor ]; }');
-    book.follow(PAGE, "Monitor it", 4, [0, 2]);
+    book.follow(PAGE, "Monitor the backups", 4, [0, 2]);
     book.add("unset -f etcdx");
 
     // A deleted prefix, noticed after a compaction.

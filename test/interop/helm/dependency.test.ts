@@ -210,19 +210,21 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("as a dependency, the ch
   });
 
   test.each([
-    ["The Helm chart", /--timeline/],
-    ["With a second release", /--timeline|LoadBalancer|production/],
+    ["Restore a release", "kubernetes.md", /--timeline/],
+    [
+      "Rehearse a restore with a second release",
+      "reference/kubernetes.md",
+      /--timeline|LoadBalancer|production/,
+    ],
   ])(
     "leaves out what the procedure %j must not take from saved values",
-    async (title, unwanted) => {
+    async (title, page, unwanted) => {
       const own = { a: "production" };
       const saved = {
         restore: { from: "s3://my-backups/etcd", history: "1a2b.1.3c4d" },
         service: { type: "LoadBalancer", labels: own, annotations: own },
       };
-      const install = blocksOf("restore.md", title).find(({ text }) =>
-        text.includes("helm install"),
-      );
+      const install = blocksOf(page, title).find(({ text }) => text.includes("helm install"));
       const flags = install?.text.replace('"$TO"', "latest").match(/--set \S+/g) ?? [];
       const of = await render(
         saved,

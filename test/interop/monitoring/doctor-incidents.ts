@@ -432,7 +432,10 @@ const ofSpace: readonly Incident[] = [
           await putBlocks(monitored, 16);
         },
         async follow({ operator }) {
-          for (const { text } of blocksOf("timelines.md", "Free space for a new timeline")) {
+          for (const { text } of blocksOf(
+            "reference/timelines.md",
+            "Free space for a new timeline",
+          )) {
             const { code, output } = await operator.run(text.trim());
             expect(code, output).toBe(0);
           }

@@ -39,7 +39,7 @@ test.runIf(boots).each(RELEASES)(
       version,
       "auto-compaction-mode: periodic\nelection-timeout: 5000\n",
     );
-    const [certificates] = blocksOf("tls.md", "Create certificates");
+    const [certificates] = blocksOf("security.md", "Create certificates");
     book.add(
       `${/^for i in 1 2 3.*^done/ms.exec(certificates?.text ?? "")?.[0].replace("1 2 3", "4")}${CHECKS}`,
     );
@@ -63,7 +63,7 @@ test.runIf(boots).each(RELEASES)(
     version 1 | grep '"etcdserver":"${version}'; put /app/a restored; archived`);
     book.follow(PAGE, "Leave");
     book.add(`[ "$(etcdx ctl member list | wc -l)" = 3 ]; PEER_URL=https://10.0.0.4:2380`);
-    book.follow(PAGE, "Replace the observer");
+    book.follow(`reference/${PAGE}`, "Replace the observer");
     book.add("archived");
     book.write(
       4,

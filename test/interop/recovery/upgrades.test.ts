@@ -113,7 +113,10 @@ test("the upgrade step's command repairs etcd 3.5 with the storage version 3.7",
   await util("migrate", `--data-dir=${dataDir}`, "--target-version=3.7");
   await upgrade(dataDir, [ETCD_35]);
   await expect(upgrade(dataDir, [ETCD_36])).rejects.toThrow(/3\.7\.0.* is not supported/);
-  const steps = readFileSync(join(import.meta.dirname, "../../../docs/upgrading.md"), "utf8");
+  const steps = readFileSync(
+    join(import.meta.dirname, "../../../docs/reference/upgrading.md"),
+    "utf8",
+  );
   const [, command = ""] = /`etcdx util (migrate [^`]*)`/.exec(steps) ?? [];
   await util(...command.replace("DIR", dataDir).split(" "));
   await upgrade(dataDir);
