@@ -25,7 +25,8 @@ RUN apt-get update \
 # A container loses its cache with each restart, so the image has the code that one start has compiled.
 RUN cd "$(mktemp -d)" \
  && { ETCDX_CACHE_DIR=$PWD etcdx server --listen-client-urls unix://c:1 --advertise-client-urls unix://c:1 \
-      --listen-peer-urls unix://p:1 --initial-advertise-peer-urls unix://p:1 --log-level error & } \
+      --listen-peer-urls unix://p:1 --initial-advertise-peer-urls unix://p:1 --initial-cluster default=unix://p:1 \
+      --log-level error & } \
  && timeout 120 sh -c 'until [ -e member.code ]; do sleep 0.1; done' \
  && kill $! && { wait $! || true; } \
  && install -m 644 member.code "$(dirname "$(find /opt/etcdx -name member.cjs)")" \

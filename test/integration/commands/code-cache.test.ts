@@ -84,3 +84,16 @@ test("a killed member starts from its code, also under a memory limit, and repla
   writeFileSync(file, readFileSync(file).subarray(0, 100_000));
   await start();
 });
+
+test("the image's build step puts the code of one start beside the bundle", async () => {
+  const root = join(import.meta.dirname, "../../..");
+  const [step = ""] =
+    /(?<=^RUN )cd (.*\\\n)+.*/m.exec(readFileSync(join(root, "deploy/Dockerfile"), "utf8")) ?? [];
+  const installed = tempDir();
+  writeFileSync(join(installed, "member.cjs"), "");
+  const environment = { PATH: `${join(root, "bin")}:${process.env["PATH"]}`, TMPDIR: tempDir() };
+  const script = step.replace("/opt/etcdx", installed);
+  const { code, stderr } = await runOther(["/bin/sh"], ["-c", script], { environment });
+  expect(code, stderr).toBe(0);
+  expect(statSync(join(installed, "member.code")).size).toBeGreaterThan(0);
+});
