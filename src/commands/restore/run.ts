@@ -54,11 +54,17 @@ export async function runRestore(call: Call): Promise<number> {
     ...report.doubts,
     ...source.doubts,
     ...unsharedBackups(source, members),
-    ...omittedVoters(remains.members, members),
+    ...omittedVoters(remains.members, members, "the old data"),
   );
   confirm(call, config.name);
   old.prepare();
-  const { state } = await buildDirectory(call, request, members, { print, logsSteps: false });
+  // Without old data, only a backup of this member's cluster shows how far that has grown.
+  const doubtsAbout = (saved: readonly Member[]): string[] =>
+    remains.members.length === 0 && saved.some(({ name }) => name === config.name)
+      ? omittedVoters(saved, members, "the backup")
+      : [];
+  const options = { print, logsSteps: false, doubtsAbout };
+  const { state } = await buildDirectory(call, request, members, options);
   const kept = old.moves.map(({ aside }) => aside).join(" and ");
   await old.exchange();
   print([
@@ -95,13 +101,17 @@ function unsharedBackups({ isOwn, backup }: Source, members: readonly InitialMem
 }
 
 /** The first members of a grown cluster may name only themselves, and would each become a cluster. */
-function omittedVoters(stored: readonly Member[], members: readonly InitialMember[]): string[] {
+function omittedVoters(
+  stored: readonly Member[],
+  members: readonly InitialMember[],
+  place: string,
+): string[] {
   const voters = stored.filter(({ isLearner, name }) => !isLearner && name !== "");
   const omitted = voters.filter(({ name }) => !members.some((each) => each.name === name));
   if (omitted.length === 0) return [];
   const list = voters.flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url}`));
   return [
-    `the configuration omits ${omitted.map(({ name }) => name).join(", ")}, which the old data lists: ` +
+    `the configuration omits ${omitted.map(({ name }) => name).join(", ")}, which ${place} lists: ` +
       `on every member, set initial-cluster: ${list.join()}`,
   ];
 }

@@ -18,7 +18,7 @@ import {
   restoreDatabase,
   restoreEdits,
 } from "../../core/etcd-db/index.ts";
-import { encodeMember, type Member } from "../../core/membership/index.ts";
+import { decodeMember, encodeMember, type Member } from "../../core/membership/index.ts";
 import { EMPTY_CONF_STATE } from "../../core/raft/index.ts";
 import { encodeMembershipV2, Snapshotter } from "../../core/snap/index.ts";
 import { restoredClusterId } from "../../core/startup/index.ts";
@@ -110,7 +110,8 @@ export type RestoreNote =
   | { readonly kind: "rescued"; readonly index: number }
   | ({ readonly kind: "replayed" } & Replayed)
   | ({ readonly kind: "salvaged" } & Salvaged)
-  | { readonly kind: "trimmed" }
+  /** The source lists these members, which the restore replaces. */
+  | { readonly kind: "trimmed"; readonly members: readonly Member[] }
   /** The revision of the new cluster, or that of its state if the first start bumps it. */
   | { readonly kind: "reached"; readonly revision: number; readonly isBumpedAtStart: boolean }
   | { readonly kind: "raised"; readonly from: number; readonly by: number }
@@ -280,7 +281,7 @@ function tell(
   { identity, members }: Founding,
   note: RestoreReport["note"],
 ): void {
-  note({ kind: "trimmed" });
+  note({ kind: "trimmed", members: membersOf(source) });
   const last = lastRowRevision(new BoltReader(source));
   const isBumpedAtStart = agreesAtStart(job) && seenRevisionOf(job, source) !== undefined;
   const by = isBumpedAtStart ? 0 : job.bumpRevision;
@@ -289,6 +290,18 @@ function tell(
   for (const member of members) {
     note({ kind: "added", clusterId: identity.clusterId, member });
   }
+}
+
+function membersOf(source: ByteSource): Member[] {
+  const members: Member[] = [];
+  try {
+    const cursor = new BoltReader(source).bucket("members")?.cursor();
+    for (let found = cursor?.first(); cursor !== undefined && found; found = cursor.next())
+      members.push(decodeMember(new TextDecoder().decode(cursor.value)));
+  } catch {
+    // The restore drops these rows, so it must not fail at a damaged one.
+  }
+  return members;
 }
 
 /** How often the snapshot is read; in etcd's format a bump edits the copy in a second pass. */

@@ -3,7 +3,17 @@
 //
 // `etcdx restore` for a single member. restored-history.test.ts has clusters.
 
-import { chownSync, existsSync, globSync, mkdirSync, statSync, writeFileSync } from "node:fs";
+import { hash } from "node:crypto";
+import {
+  appendFileSync,
+  chownSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { restoreProgram } from "../../../src/commands/restore/command.ts";
@@ -81,6 +91,19 @@ test("a configuration that omits members of the old data is refused", async () =
   expect(stdout).toMatch(/not restored yet:\n {2}etcdx restore --config-file \S+ \S+snapshot.db\n/);
   const { stderr } = await restoreWith(config, SNAPSHOT, "--yes");
   expect(stderr).toMatch(/omits [bc], [bc], .* set initial-cluster: \S*b=http:\/\/127.0.0.1:2/);
+});
+
+test("without old data, a configuration that omits members of the backup is refused", async () => {
+  const grown = join(tempDir(), "data");
+  const layout = ["--format=go", `--initial-cluster=${THREE}`, `--data-dir=${grown}`];
+  await snapshot("restore", SNAPSHOT, ...layout);
+  const backup = join(grown, "member/snap/db");
+  appendFileSync(backup, hash("sha256", readFileSync(backup), "buffer"));
+  const config = { "data-dir": join(tempDir(), "data") };
+  const { code, stderr } = await restoreWith(config, backup, "--yes");
+  expect(stderr).toMatch(/omits [bc], [bc], which the backup lists/);
+  expect([code, existsSync(join(config["data-dir"], "member"))]).toEqual([1, false]);
+  expect((await restoreWith({ ...config, name: "staging" }, backup, "--yes")).code).toBe(0);
 });
 
 test("several members need an archive, or one backup for all", async () => {

@@ -18,6 +18,7 @@ import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { type ChosenBackup, chosenBackup } from "../../../cli/util/chosen-backup.ts";
 import { type ConsoleFields, logRescued, logToConsole } from "../../../cli/util/console-log.ts";
 import { longWork } from "../../../cli/util/long-work.ts";
+import type { Member } from "../../../core/membership/index.ts";
 import type { RestoreNote } from "../../../offline/build/restore-build.ts";
 import {
   bumpAbove,
@@ -173,18 +174,26 @@ interface Reached {
   readonly first: number | undefined;
 }
 
-/** Creates the data directory, unless the replay raises a doubt. */
+interface BuildOptions {
+  readonly print: (lines: readonly string[]) => void;
+  readonly logsSteps: boolean;
+  /** Judges the members that the source lists. */
+  readonly doubtsAbout?: (members: readonly Member[]) => readonly string[];
+}
+
+/** Creates the data directory, unless its source raises a doubt. */
 export async function buildDirectory(
   call: Call,
   request: RestoreRequest,
   members: readonly InitialMember[],
-  { print, logsSteps }: { print: (lines: readonly string[]) => void; logsSteps: boolean },
+  { print, logsSteps, doubtsAbout }: BuildOptions,
 ): Promise<Reached> {
   let reached: Reached = { state: 0, first: undefined };
   let bump = 0;
   const doubts: string[] = [];
   const note = (about: RestoreNote): void => {
     if (about.kind === "raised") bump = about.by;
+    if (about.kind === "trimmed") doubts.push(...(doubtsAbout?.(about.members) ?? []));
     if (about.kind === "reached") {
       const { revision, isBumpedAtStart } = about;
       reached = { state: revision - bump, first: isBumpedAtStart ? undefined : revision };
