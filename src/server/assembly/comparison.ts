@@ -24,7 +24,8 @@ const CALLER = "assembly/comparison.ts";
 /** A peer hashes this much in a second even from a slow disk, which extends the wait for its response. */
 const HASHED_BYTES_PER_MS = 10_000;
 const DISPUTE_REMEDY =
-  "start the missing members, whose keys decide; if none can, see docs/reference/corruption.md#if-no-majority-decides";
+  "start the missing members, whose keys decide. If they are lost or need a Raft snapshot, stop the member whose keys " +
+  "you distrust, and restart the other with --compare-hashes=false; see docs/reference/corruption.md#if-no-majority-decides";
 
 /** The result is not running yet. */
 export function buildComparison(

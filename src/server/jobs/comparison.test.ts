@@ -123,6 +123,19 @@ test("a dispute reads the stores again only after a pause, or when another membe
   expect(seen.verdicts.at(-1)).toBe("confirmed by hash");
 });
 
+test("a returning member ends a dispute although nothing was written since the compaction", async () => {
+  const missing: Peer = {};
+  const { seen, rounds } = compared([{ hash: 2 }, missing], {
+    ...COMPACTED,
+    uncompared: () => "disputed",
+    currentHash: async () => ({ ...stored(7), compactRevision: 9 }),
+  });
+  await rounds(5);
+  missing.hash = 1;
+  await rounds(1);
+  expect(seen.verdicts.at(-1)).toBe("confirmed by hash");
+});
+
 test("an equal hash of fewer writes ends no dispute", async () => {
   const { seen, rounds } = compared([{ hash: 1, revision: 11 }, {}], {
     uncompared: () => "disputed",

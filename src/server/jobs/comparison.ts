@@ -181,7 +181,10 @@ export class Comparison {
     this.#judge(witnesses, position.revision, false);
     if (isCurrent || (await this.#isWholeHashDue(witnesses))) {
       const own = await member.currentHash();
-      if (own !== undefined) await this.#compareHash(own, witnesses, isCurrent);
+      if (own === undefined) return;
+      // For the revision of a compaction, a peer returns the hash that it has stored, until it restarts.
+      const stored = member.compactionHashes().filter((it) => it.hashRevision === own.hashRevision);
+      for (const hash of [own, ...stored]) await this.#compareHash(hash, witnesses, isCurrent);
       return;
     }
     const mayAlarm = alarmsAtCompactions && member.isLeader();
