@@ -69,7 +69,7 @@ export interface CorruptionMarker {
 /** It also names the cluster of a store whose WAL is gone. */
 export interface FingerprintFile {
   readonly identity: Identity;
-  /** The fingerprint of the state with which the cluster began, if this member has seen or learned that. */
+  /** The fingerprint of the state with which the cluster began, if this member has seen that. */
   readonly initialFingerprint: string | undefined;
 }
 

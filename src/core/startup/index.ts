@@ -38,7 +38,6 @@ export {
 export {
   type History,
   isSameFingerprint,
-  learnedFingerprint,
   offerOf,
   type RestoredData,
   type RestoredPeer,

@@ -4,7 +4,6 @@
 
 import { expect, test } from "vitest";
 import { revisionAfterRestore } from "../../base/revision-key.ts";
-import { learnedFingerprint } from "./restore.ts";
 
 test.each([
   ["a right clock", 35, Date.UTC(2027, 0), 22_092_480_000_000],
@@ -14,14 +13,4 @@ test.each([
   ["an absurd clock", 35, Date.UTC(9999, 0), 1_000_000_035],
 ])("the revision after a restore with %s", (_, seen, unixMs, expected) => {
   expect(revisionAfterRestore(seen, unixMs)).toBe(expected);
-});
-
-test.each<[string, bigint[], [bigint, string | undefined][], string | undefined]>([
-  ["a peer's", [1n, 2n, 3n], [[2n, "1.0.a"]], "1.0.a"],
-  ["none while a peer may have one", [1n, 2n, 3n], [[2n, undefined]], undefined],
-  ["none from a stranger", [1n, 2n], [[9n, "1.0.a"]], undefined],
-  ["none before it lists itself", [2n], [[2n, undefined]], undefined],
-  ["a constant once no peer has one", [1n, 2n], [[2n, undefined]], "0"],
-])("a migrated member adopts as its fingerprint %s", (_, members, heard, expected) => {
-  expect(learnedFingerprint(1n, members, new Map(heard))).toBe(expected);
 });

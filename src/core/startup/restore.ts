@@ -190,28 +190,7 @@ export function restoredClusterId(etcdId: bigint, source: string | undefined, sh
   return source === undefined ? etcdId : initialMemberId([`${etcdId} `], source, sha1);
 }
 
-/** Whether two members may share a cluster. A member of etcd has no fingerprint, nor has one that is still learning it. */
+/** Whether two members may share a cluster. A member of etcd has no fingerprint, nor has one that was migrated or has joined. */
 export function isSameFingerprint(one: string | undefined, other: string | undefined): boolean {
   return one === undefined || other === undefined || one === other;
-}
-
-/** The fingerprint of a cluster whose beginning none of its members has seen. No state has it. */
-const UNSEEN_BEGINNING = "0";
-
-/**
- * The fingerprint that a member adopts if it was migrated or has joined; undefined while it cannot tell.
- * A member gets one of its own only with a new WAL. So once all others have shown none, a member that shows one later
- * has been restored.
- * @param heard what the members that have called this one have sent
- */
-export function learnedFingerprint(
-  ownId: bigint,
-  memberIds: readonly bigint[],
-  heard: ReadonlyMap<bigint, string | undefined>,
-): string | undefined {
-  // A member that joins lists itself only after all members that began the cluster.
-  if (!memberIds.includes(ownId)) return undefined;
-  const others = memberIds.filter((id) => id !== ownId);
-  const known = others.map((id) => heard.get(id)).find((each) => each !== undefined);
-  return known ?? (others.every((id) => heard.has(id)) ? UNSEEN_BEGINNING : undefined);
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { isDeepStrictEqual } from "node:util";
-import { DiskError } from "../../base/contracts/disk.ts";
 import { crc32c } from "../../base/crc32c.ts";
-import { learnedFingerprint, offerOf } from "../../core/startup/index.ts";
+import { offerOf } from "../../core/startup/index.ts";
 import {
   encodeRestored,
   INITIAL_TERM,
@@ -13,66 +12,28 @@ import {
 import type { MemberBase } from "./base.ts";
 import type { Engines } from "./engines.ts";
 
-const CALLER = "assembly/fingerprint.ts";
-/** Callers that are remembered; a further one replaces the oldest. */
-const CALLERS_MAX = 256;
-const FINGERPRINT = /^[0-9a-f.]{1,64}$/;
-
 /**
  * A fingerprint of the state with which this member's cluster began, recorded before its first election.
  * It tells members apart that were restored from different snapshots under the same cluster ID.
- * A member that joined later, or began under etcd, learns it from its peers.
+ * Undefined for a member that joined later, or began under an earlier release or etcd.
  */
-export class MemberFingerprint {
-  readonly #base: MemberBase;
-  readonly #heard = new Map<bigint, string | undefined>();
-  #value: string | undefined;
-
-  constructor(base: MemberBase) {
-    this.#base = base;
-    const { config, disk, paths, state, engines } = base;
-    const { identity, storage } = state;
-    const recorded = readMemberFiles(disk, paths).fingerprint;
-    if (recorded !== undefined && isDeepStrictEqual(recorded.identity, identity)) {
-      this.#value = recorded.initialFingerprint;
-      return;
-    }
-    const isInitial = storage.term(storage.lastIndex()) === INITIAL_TERM;
-    this.#value = isInitial ? fingerprint(engines) : undefined;
-    // Without a fingerprint, only a rejoin needs the file.
-    if (isInitial || config.rejoin) this.#record();
-  }
-
-  get value(): string | undefined {
-    return this.#value;
-  }
-
-  /** Takes what a member of this cluster has sent with a request. */
-  heard(id: bigint | undefined, theirs: string | undefined): void {
-    if (this.#value !== undefined || id === undefined || !FINGERPRINT.test(theirs ?? "0")) return;
-    this.#heard.set(id, theirs);
-    const [oldest = id] = this.#heard.keys();
-    if (this.#heard.size > CALLERS_MAX) this.#heard.delete(oldest);
-    const { state, logger } = this.#base;
-    const ids = state.membership.members().map((member) => member.id);
-    this.#value = learnedFingerprint(state.identity.memberId, ids, this.#heard);
-    if (this.#value === undefined) return;
-    try {
-      this.#record();
-    } catch (error) {
-      // The next run learns it again, so a full disk need not stop this one.
-      if (!(error instanceof DiskError)) throw error;
-      logger.log("warn", CALLER, "failed to write member/origin", { error: error.message });
-    }
-  }
-
-  #record(): void {
-    const { disk, paths, state } = this.#base;
-    writeFingerprintFile(disk, paths, {
-      identity: state.identity,
-      initialFingerprint: this.#value,
-    });
-  }
+export function memberFingerprint({
+  config,
+  disk,
+  paths,
+  state,
+  engines,
+}: MemberBase): string | undefined {
+  const { identity, storage } = state;
+  const recorded = readMemberFiles(disk, paths).fingerprint;
+  if (recorded !== undefined && isDeepStrictEqual(recorded.identity, identity))
+    return recorded.initialFingerprint;
+  const isInitial = storage.term(storage.lastIndex()) === INITIAL_TERM;
+  const initialFingerprint = isInitial ? fingerprint(engines) : undefined;
+  // Without a fingerprint, only a rejoin needs the file.
+  if (isInitial || config.rejoin)
+    writeFingerprintFile(disk, paths, { identity, initialFingerprint });
+  return initialFingerprint;
 }
 
 /** What lets a member that is restored late adopt this member's history. */
@@ -94,7 +55,7 @@ function fingerprint({ store, leases, auth }: Engines): string {
   return `${revision}.${keyCount}.${(hash >>> 0).toString(16)}`;
 }
 
-/** Whether a `MemberFingerprint` is that of a store without writes. */
+/** Whether a `memberFingerprint` is that of a store without writes. */
 export function isOfEmptyStore(initialFingerprint: string | undefined): boolean {
   return initialFingerprint?.startsWith("1.0.") === true;
 }

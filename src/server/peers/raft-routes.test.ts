@@ -3,19 +3,20 @@
 import { once } from "node:events";
 import { createServer, get, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { requestHeaders } from "./headers.ts";
-import { RaftRoutes, type RaftRoutesOptions } from "./raft-routes.ts";
+import { RaftRoutes } from "./raft-routes.ts";
 import type { Transport } from "./transport.ts";
 
 const identity = (memberId: bigint) => ({ memberId, clusterId: 9n, peerUrls: [] });
 
-/** Returns the status of the response. */
-async function requestStream(
-  headers: Record<string, string>,
-  options: Partial<RaftRoutesOptions>,
-): Promise<number> {
+test.each([
+  ["page.example:2380", 421],
+  ["OWN.example:2380", 200],
+  ["localhost", 200],
+  ["[::1]:2380", 200],
+])("a stream for the host %s gets the status %i", async (host, status) => {
   const transport: Partial<Transport> = {
     own: identity(1n),
     heardFrom: () => {},
@@ -26,9 +27,9 @@ async function requestStream(
     transport: transport as Transport,
     isRemoved: () => false,
     receive: () => {},
+    ownHosts: () => ["own.example"],
     logger: silentLogger,
     requestBytesMax: 1,
-    ...options,
   });
   const server = createServer((request, response) => {
     void stream(request, response, new URLSearchParams());
@@ -36,25 +37,7 @@ async function requestStream(
   onTestFinished(() => void server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/raft/stream/msgapp/2`;
-  const [response] = await once(get(url, { headers, agent: false }), "response");
-  return response.resume().statusCode;
-}
-
-test.each([
-  ["page.example:2380", 421],
-  ["OWN.example:2380", 200],
-  ["localhost", 200],
-  ["[::1]:2380", 200],
-])("a stream for the host %s gets the status %i", async (host, status) => {
   const headers = { ...requestHeaders(identity(2n), 1n), host };
-  expect(await requestStream(headers, { ownHosts: () => ["own.example"] })).toBe(status);
-});
-
-test("the question of a starting member does not show that it lacks a fingerprint", async () => {
-  const admitted = vi.fn();
-  await requestStream(requestHeaders(identity(2n), 0n), { admitted });
-  expect(admitted).not.toHaveBeenCalled();
-  const running = { ...identity(2n), peerUrls: ["http://peer.example:2380"] };
-  await requestStream(requestHeaders(running, 1n), { admitted });
-  expect(admitted).toHaveBeenCalledOnce();
+  const [response] = await once(get(url, { headers, agent: false }), "response");
+  expect(response.resume().statusCode).toBe(status);
 });

@@ -39,8 +39,6 @@ export interface RaftRoutesOptions {
   readonly receive: (message: Message) => void;
   /** Learns of each request, also of one that is rejected. */
   readonly called?: ((sender: Sender) => void) | undefined;
-  /** Learns of each request from a running member of this cluster. */
-  readonly admitted?: ((sender: Sender) => void) | undefined;
   /** The names under which streams are served without TLS; by default, all. */
   readonly ownHosts?: (() => readonly string[]) | undefined;
   readonly logger: Logger;
@@ -159,8 +157,6 @@ export class RaftRoutes {
       respondError(response, refusal.status, refusal.text);
       return false;
     }
-    // A member that is still starting sends neither its URLs nor its fingerprint.
-    if (sender.peerUrls.length > 0) this.#options.admitted?.(sender);
     if (sender.id !== undefined && !this.#options.isRemoved(sender.id)) transport.heardFrom(sender);
     if (sender.id !== undefined && method === "POST")
       transport.onPost(sender.id, request, response);

@@ -10,9 +10,7 @@ import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { revisionAfterRestore } from "../../../src/base/revision-key.ts";
 import { restoreProgram } from "../../../src/commands/restore/command.ts";
 import { utilProgram } from "../../../src/commands/util/index.ts";
-import { dataPaths, readMemberFiles } from "../../../src/member/index.ts";
-import { NodeDisk } from "../../../src/platform/node-disk.ts";
-import { type ClusterMember, TestCluster } from "../../support/harness/cluster.ts";
+import { type ClusterMember, JOINING, TestCluster } from "../../support/harness/cluster.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import {
   asShipped,
@@ -21,7 +19,7 @@ import {
   type ServerCommand,
 } from "../../support/harness/server-command.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
-import { runCtl, runOwn } from "../commands/run-ctl.ts";
+import { runOwn } from "../commands/run-ctl.ts";
 import { ownServer, put, storedKeys } from "./members.ts";
 
 /** At revision 35. */
@@ -118,38 +116,24 @@ test.runIf(hasEtcd)("a member adopts the history that etcd has started", LONG, a
   expect((await stateOf(cluster, 2)).revision).toBe(1_000_000_035);
 });
 
-test.runIf(hasEtcd)(
-  "a migrated cluster does not undo a restore with etcd's IDs",
-  LONG,
-  async () => {
-    const cluster = await unstarted(ETCD, ETCD, ETCD);
-    await run(cluster, 0, 1, 2);
-    for (const [at, member] of cluster.members.entries()) {
-      await cluster.kill(at, "SIGTERM");
-      member.command = OWN;
-      await cluster.run(at);
-    }
-    const fingerprintOf = ({ dataDir }: ClusterMember) =>
-      readMemberFiles(new NodeDisk(), dataPaths(dataDir, undefined)).fingerprint
-        ?.initialFingerprint;
-    await cluster.until(
-      "fingerprints",
-      async () => cluster.members.every(fingerprintOf) || undefined,
-    );
-    const file = join(tempDir(), "backup.db");
-    await cluster.ask(0, (client) => put(client, "kept"));
-    await runCtl(["snapshot", "save", file, `--endpoints=${cluster.endpoints[0]}`]);
-    await cluster.ask(0, (client) => put(client, "written"));
-    for (const at of [0, 1, 2]) {
-      await cluster.kill(at, "SIGTERM");
-      await restore(cluster.members, at, file, "--format=go", "--bump-revision=0");
-      await cluster.begin(at);
-      if (at === 0) await cluster.member(1).process?.logged("not restored from the same snapshot");
-    }
+test("members that have replaced the first one accept each other", LONG, async () => {
+  const cluster = await TestCluster.start([OWN], tempDir());
+  onTestFinished(() => cluster.dispose());
+  const grow = async (): Promise<void> => {
+    const at = await cluster.whenHealthy(() => cluster.announce(OWN));
+    await cluster.begin(at, JOINING);
     await cluster.sameHash();
-    expect([...(await cluster.ask(2, storedKeys))]).toEqual(["kept"]);
-  },
-);
+  };
+  await grow();
+  await grow();
+  await cluster.whenHealthy(() => cluster.remove(0, 1));
+  await grow();
+  // A member is judged only when it connects.
+  await cluster.kill(2);
+  await cluster.kill(0, "SIGTERM");
+  await cluster.run(0);
+  await cluster.ask(0, (client) => put(client, "written"));
+});
 
 test("members whose archives end at different entries restore one state", LONG, async () => {
   const parent = tempDir();
