@@ -40,7 +40,8 @@ export function commandFlags(program: Program, command: Command | undefined): Fl
 
 /** Whether a command `options` lists the global flags, so that the others do not. */
 export function hidesGlobalFlags(program: Program): boolean {
-  return program.commands.some(({ words }) => words.join(" ") === "options");
+  const isOptions = ({ words }: Command): boolean => words.join(" ") === "options";
+  return program.optionsProgram !== undefined || program.commands.some(isOptions);
 }
 
 /** The global flags that help and completion show for every command. */

@@ -82,6 +82,8 @@ export interface Program {
   readonly globalFlags: Flags;
   /** Whether it was called by the name of etcd's program, and shows only what that has. */
   readonly isExact?: boolean;
+  /** Another program, whose command `options` lists the same global flags. */
+  readonly optionsProgram?: string;
   /** Whether it runs a command for `etcdctl`, which upstream has removed: warnings may be added. */
   readonly isStandIn?: boolean;
   /** Whether errors in the command line are printed again at the end, as by etcdutl. */

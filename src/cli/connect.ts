@@ -78,10 +78,9 @@ export function readCallSettings(
     (name) => values.flag(name) !== undefined,
   );
   const source = { values, names, terminal, claimed, isExact: program.isExact === true };
-  const isHelped = isPersonHelped(program, terminal);
   const context = applyConnection(
     call,
-    (environment) => applyEnvironment({ ...source, environment, isPersonHelped: isHelped }),
+    (environment) => applyEnvironment({ ...source, environment }),
     !ignoresCurrentContext,
   );
   if (values.bool("debug")) printSettings(names, values, terminal);
@@ -120,17 +119,20 @@ export async function openSession(call: Call, options: SessionOptions = {}): Pro
     printer = personPrinter(printer, terminal.errorColumns() ?? COLUMNS_DEFAULT, isTable);
   }
   const seeksLeader = call.program.isExact !== true;
-  const clientOptions = { ...(await connection(values, terminal, context)), seeksLeader };
+  const clientOptions: ClientOptions = {
+    ...(await connection(values, terminal, context)),
+    seeksLeader,
+    // Only etcdctl logs each attempt. Otherwise the advice after a failure names the cause.
+    ...(call.program.isExact && { onAttemptFailure: attemptReporter(terminal, "etcd-client") }),
+  };
   const session = { format, printer, context, options: clientOptions };
   const isDefault = !values.changed("endpoints") && !values.changed("discovery-srv");
-  const opened = { options: clientOptions as ClientOptions, isDefault };
+  const opened = { options: clientOptions, isDefault };
   openedSessions.set(terminal, opened);
   if (!isPersonHelped(call.program, terminal)) return session;
-  // Log lines about each attempt do not help a user who already has the error.
-  const { onAttemptFailure: _, ...quiet } = clientOptions;
   const { Waiting } = await import("./terminal/waiting.ts");
-  const { begin: onWait } = new Waiting(terminal, quiet);
-  opened.options = { ...quiet, onWait };
+  const { begin: onWait } = new Waiting(terminal, clientOptions);
+  opened.options = { ...clientOptions, onWait };
   return { ...session, options: opened.options };
 }
 
@@ -202,7 +204,6 @@ async function connection(
     receiveBytesMax: bytesMax(values, "max-recv-bytes"),
     ...(tls === undefined ? {} : { tls }),
     ...(login === undefined ? {} : { login }),
-    onAttemptFailure: attemptReporter(terminal, "etcd-client"),
   };
 }
 
@@ -359,28 +360,6 @@ export async function withClient<T>(
     throw error;
   } finally {
     client?.close();
-  }
-}
-
-/**
- * Like `withClient`, for long work that etcdctl lacks. It logs no attempts, since a later one may succeed.
- * Where it would have logged them, a timeout names the cause of the last.
- */
-export async function withQuietClient<T>(
-  options: ClientOptions,
-  work: (client: Client) => Promise<T>,
-): Promise<T> {
-  if (options.onAttemptFailure === undefined) return withClient(options, work);
-  let last = "";
-  const onAttemptFailure = ({ error }: AttemptFailure): void => {
-    last = error;
-  };
-  try {
-    return await withClient({ ...options, onAttemptFailure }, work);
-  } catch (error) {
-    const cause = /latest balancer error: (.*)/.exec(last)?.[1];
-    if (!(cause && error instanceof CommandFailure && error.cause instanceof RpcError)) throw error;
-    throw new CommandFailure(error.exitCode, `${error.message}: ${cause}`, { cause: error.cause });
   }
 }
 

@@ -135,7 +135,7 @@ async function runAction(
     if (isPersonHelped(program, terminal)) {
       (await import("./failures/advice.ts")).tellAdviceOn(terminal, error);
     }
-    if (isPersonHelped(program, terminal) || (command.isOwn && program.isExact !== true))
+    if (program.isExact !== true)
       await (await import("./failures/connection-advice.ts")).tellConnectionAdvice(io, error);
     return error instanceof CommandFailure ? error.exitCode : ExitCode.error;
   }

@@ -35,8 +35,9 @@ export const doctor = command({
   insteadOfArgument: "--endpoints names members",
   summary: "Says what is wrong with a cluster, and what to do",
   description:
-    "Says what is wrong with a cluster, and what to do. It changes no data, and also works on etcd\n" +
-    "and without a quorum.\n\n" +
+    "Says what is wrong with a cluster, and what to do.\n" +
+    "Each finding has its evidence and a next step. The command changes no data, works with etcd\n" +
+    "and etcdx, and needs no quorum.\n\n" +
     "Exit codes: 0 no problem, 1 warning, 2 critical, 3 a check could not run.",
   examples: [
     "doctor --endpoints=10.0.0.1:2379",
@@ -73,7 +74,7 @@ async function run(call: Call): Promise<number> {
   const dataText = await dataTextOf(session.format);
 
   // The report itself shows calls that fail or wait.
-  const { onAttemptFailure: _, onWait: __, ...options } = session.options;
+  const { onWait: _, ...options } = session.options;
   const collect = () => tools.collectFacts(options, values.list("metrics-endpoints"), scans);
   const ofCluster = () => (from === "" ? collect() : tools.withProtection(from, collect));
   let facts: Facts = await orUnknown(isBundle ? tools.readBundle(from) : ofCluster());

@@ -53,7 +53,7 @@ async function run(call: Call): Promise<number> {
   const { format, options, context } = session;
   const dataText = await dataTextOf(format);
   // The screen itself shows calls that fail or wait.
-  const { onAttemptFailure: _, onWait: __, ...client } = options;
+  const { onWait: _, ...client } = options;
   const metricsEndpoints = call.values.list("metrics-endpoints");
   const isLive = !dataText && !call.values.bool("once") && isInteractive(call);
   const unused = HISTORY_FLAGS.find((name) => call.values.changed(name));

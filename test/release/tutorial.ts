@@ -101,7 +101,7 @@ export async function followTutorial(programs: string): Promise<void> {
     for (const { mark, text } of blocks) {
       const lines = text
         .replace(":2379", `:${client}`)
-        .replace("dev try", `dev try --port=${series}`)
+        .replace("dev ./try", `dev ./try --port=${series}`)
         .trim();
       if (mark !== "text") current = mark === "sh terminal=1" ? first : second;
       if (mark === "text") await current.shows(lines.replace(/…$/, ""));

@@ -20,7 +20,7 @@ export async function tellConnectionAdvice(
   const opened = openedSessions.get(terminal);
   if (opened === undefined || !(cause instanceof RpcError) || !NO_RESPONSE.includes(cause.code))
     return;
-  const { onAttemptFailure: _, ...options } = opened.options;
+  const { options } = opened;
   // A terminal has shown this while the command was waiting.
   if (options.onWait === undefined)
     tellAdvice(terminal, (await diagnose(options, DIAGNOSIS_MS)).advice);

@@ -21,8 +21,6 @@ export interface EnvironmentSource {
   readonly terminal: Terminal;
   /** Variables that the command reads itself. */
   readonly claimed: readonly string[];
-  /** Whether to print sentences instead of etcdctl's log lines. */
-  readonly isPersonHelped: boolean;
   /** Whether a flag and its variable exclude each other, as in etcdctl. */
   readonly isExact: boolean;
 }
@@ -45,9 +43,9 @@ export function applyEnvironment(source: EnvironmentSource): void {
     }
     if (source.claimed.includes(name) && text !== "") continue;
     if (state !== "shadowed") {
-      const line = source.isPersonHelped
-        ? unknownWarning(name, state === "empty")
-        : logLine("warn", unknownFields(name));
+      const line = source.isExact
+        ? logLine("warn", unknownFields(name))
+        : unknownWarning(name, state === "empty");
       terminal.error(line);
     } else if (source.isExact) {
       terminal.error(logLine("fatal", conflictFields(name)));

@@ -27,6 +27,8 @@ export interface Flag {
   readonly isVerbatim?: boolean;
   /** Whether an empty value has a meaning. Otherwise it is an error, unless etcd has the flag too. */
   readonly mayBeEmpty?: boolean;
+  /** What help calls the value of a text that another program parses. */
+  readonly valueWord?: string;
 }
 
 export type Flags = Readonly<Record<string, Flag>>;
@@ -37,7 +39,10 @@ export function boolFlag(summary: string, extra: Extra & { readonly value?: bool
   return { value: false, ...extra, type: "boolean", kind: "bool", summary };
 }
 
-type TextExtra = Extra & { readonly value?: string } & Pick<Flag, "choices" | "mayBeEmpty">;
+type TextExtra = Extra & { readonly value?: string } & Pick<
+    Flag,
+    "choices" | "mayBeEmpty" | "valueWord"
+  >;
 
 export function textFlag(summary: string, extra: TextExtra = {}): Flag {
   return { value: "", ...extra, type: "option", kind: "string", summary };

@@ -85,7 +85,7 @@ export function commandHelp(program: Program, command: Command, id: string): Com
         ? ""
         : describe(program, command).replace(`${summary}.`, ""),
     ),
-    more ? `Run "${program.name} options" for all global flags.` : "",
+    more ? `Run "${program.optionsProgram ?? program.name} options" for all global flags.` : "",
   ]
     .filter((text) => text !== "")
     .join("\n\n");
@@ -120,7 +120,12 @@ function manifestFlags(flags: Flags, helpGroup?: string): Record<string, Manifes
     const { type, char, summary } = flag;
     const text = Array.isArray(flag.value) ? flag.value.join() : formatFlagValue(flag, flag.value);
     const value = defaultNote(flag) === "" ? undefined : text;
-    const described = manifestFlag(name, type === "boolean" ? "" : valueWord(flag), summary, value);
+    const described = manifestFlag(
+      name,
+      type === "boolean" ? "" : (flag.valueWord ?? valueWord(flag)),
+      summary,
+      value,
+    );
     return [name, { ...described, ...(char && { char }), ...(helpGroup && { helpGroup }) }];
   });
   return Object.fromEntries(entries);

@@ -11,7 +11,7 @@ import type { HistorySources } from "../../recovery/history/joined-history.ts";
 import { RevisionTimes } from "../../recovery/history/revision-times.ts";
 import { callOptions } from "../../recovery/undo/undo-request.ts";
 import type { Call } from "../command.ts";
-import { durationMs, type Session, withQuietClient } from "../connect.ts";
+import { durationMs, type Session, withClient } from "../connect.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import { savedArchiveOf } from "../flags/recovery-flags.ts";
 import { archiveReader } from "./open-archive.ts";
@@ -31,7 +31,7 @@ export async function withWrites<T>(
 ): Promise<T> {
   const archived = await archiveSources(call, archive);
   const options = { ...session.options, waitsForRateLimits: true };
-  return withQuietClient(options, (client) =>
+  return withClient(options, (client) =>
     RevisionTimes.with(options, (times) => {
       const patienceMs = durationMs(call.values, "command-timeout");
       return work({

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { localTime } from "../../base/local-time.ts";
-import type { Terminal } from "../terminal/terminal.ts";
+import type { Call } from "../command.ts";
+
+export type Console = Pick<Call, "program" | "terminal">;
 
 export type ConsoleValue = string | number | boolean | readonly string[];
 /** Names and values in output order. */
@@ -9,25 +11,32 @@ export type ConsoleFields = readonly (readonly [name: string, value: ConsoleValu
 
 export type ConsoleLevel = "info" | "warn" | "error";
 
-/** Writes a log line of the offline program to standard error, in etcdutl's format. */
+const PREFIXES = { info: "", warn: "Warning: ", error: "Error: " } as const;
+
+/** Writes a step of the offline program to standard error. Under etcdutl's name, it is a log line in its format. */
 export function logToConsole(
-  terminal: Terminal,
+  { program, terminal }: Console,
   caller: string,
   message: string,
   fields: ConsoleFields = [],
   level: ConsoleLevel = "info",
 ): void {
+  if (program.isExact !== true) {
+    const details = fields.map(([name, value]) => `${name} ${valueText(value)}`).join(", ");
+    terminal.error(`${PREFIXES[level]}${message}${details && ` (${details})`}\n`);
+    return;
+  }
   const json = fields.map(([name, value]) => `${JSON.stringify(name)}: ${valueText(value)}`);
   const end = fields.length === 0 ? "" : `\t{${json.join(", ")}}`;
   terminal.error(`${zonedTime(new Date())}\t${level}\t${caller}\t${message}${end}\n`);
 }
 
 /** Lists the data that may be missing if only the store is left of a member. */
-export function logRescued(terminal: Terminal, caller: string, index: number): void {
+export function logRescued(call: Console, caller: string, index: number): void {
   const text =
     "using the store without its WAL: the last writes before the member stopped may be " +
     "missing";
-  logToConsole(terminal, caller, text, [["last-entry", index]], "warn");
+  logToConsole(call, caller, text, [["last-entry", index]], "warn");
 }
 
 function valueText(value: ConsoleValue): string {

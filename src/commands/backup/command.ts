@@ -29,6 +29,13 @@ export const backup = command({
 });
 
 export const backupProgram = ownProgram(
-  { name: "", summary: "", groups: [], commands: [backup], globalFlags },
+  {
+    name: "",
+    summary: "",
+    groups: [],
+    commands: [backup],
+    globalFlags,
+    optionsProgram: "etcdx ctl",
+  },
   "etcdx",
 );

@@ -39,7 +39,7 @@ export async function runBackup(call: Call): Promise<number> {
     requireServerPlatform();
     const settings = readSettings(call);
     const { options, context } = await openSession(call);
-    const { onAttemptFailure: _, onWait: __, ...given } = options;
+    const { onWait: _, ...given } = options;
     const isNamed = call.values.changed(CONTEXT) || call.environment[variableName(CONTEXT)];
     const current = isNamed ? undefined : context;
     const clientOptions = { ...given, seeksLeader: false };

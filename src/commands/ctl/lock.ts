@@ -72,7 +72,7 @@ async function run(call: Call): Promise<number> {
 }
 
 /** In seconds; an invalid TTL is replaced, with a warning. */
-function timeToLive({ values, terminal }: Call): number {
+function timeToLive({ program, values, terminal }: Call): number {
   const given = values.counter("ttl");
   if (given > 0) return given;
   const fields: LogFields = [
@@ -81,7 +81,8 @@ function timeToLive({ values, terminal }: Call): number {
     ["msg", "WithTTL(): TTL should be > 0, preserving current TTL"],
     ["current-session-ttl", TTL_SECONDS_DEFAULT],
   ];
-  terminal.error(logLine("warn", fields));
+  const plain = `Warning: --ttl must be positive, so the lock has ${TTL_SECONDS_DEFAULT} seconds\n`;
+  terminal.error(program.isExact ? logLine("warn", fields) : plain);
   return TTL_SECONDS_DEFAULT;
 }
 

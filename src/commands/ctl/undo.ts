@@ -7,7 +7,7 @@ import { leaseHex } from "../../base/lease-hex.ts";
 import { OperatingError } from "../../base/operating-error.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { durationMs, openSession, withQuietClient } from "../../cli/connect.ts";
+import { durationMs, openSession, withClient } from "../../cli/connect.ts";
 import { forceFlag } from "../../cli/failures/command-reporter.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, listFlag, textFlag } from "../../cli/flags/flag.ts";
@@ -137,7 +137,7 @@ async function undoKey(call: Call, word: string): Promise<number> {
   const session = await openSession(call);
   const archive = savedArchiveOf(values);
   const records = await Records.open(call, session.format);
-  const restored = await withQuietClient(session.options, async (client) => {
+  const restored = await withClient(session.options, async (client) => {
     const history = historyOf(call, session, client);
     const now = await history.read(key);
     const wanted = { call, session, key, now: now.kv, revision };

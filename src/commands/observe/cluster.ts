@@ -47,7 +47,7 @@ export function memberOf({ ID, name, peerURLs, clientURLs, isLearner }: ApiMembe
 
 /** Uses only the first voter that responds, so that checks and changes reach the same cluster. */
 export async function withCluster<T>(call: Call, work: (cluster: Cluster) => Promise<T>) {
-  const { onAttemptFailure: _, ...options } = (await openSession(call)).options;
+  const { options } = await openSession(call);
   const http = { tls: options.tls, timeoutMs: durationMs(call.values, "command-timeout") };
   const failures: string[] = [];
   for (const endpoint of options.endpoints) {

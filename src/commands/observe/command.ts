@@ -32,6 +32,13 @@ export const observe = command({
 });
 
 export const observeProgram = ownProgram(
-  { name: "", summary: "", groups: [], commands: [observe], globalFlags },
+  {
+    name: "",
+    summary: "",
+    groups: [],
+    commands: [observe],
+    globalFlags,
+    optionsProgram: "etcdx ctl",
+  },
   "etcdx",
 );

@@ -2,14 +2,19 @@
 
 import { textFlag } from "../../cli/flags/flag.ts";
 
+const DURATION = { valueWord: "duration" };
+
 /** The server's flags that `observe` and `backup` both have. */
 export const backupFlags = {
   "backup-dir": textFlag("directory for backups and the archive; DATA_DIR/backups by default"),
-  "backup-interval": textFlag("time between two backups"),
-  "backup-keep": textFlag("number of backups to keep"),
+  "backup-interval": textFlag("time between two backups; 1h by default", DURATION),
+  "backup-keep": textFlag("number of backups to keep; 48 by default", { valueWord: "int" }),
   "backup-to": textFlag("URL of a bucket to upload all files to"),
   "backup-recipients": textFlag("public keys of age to encrypt all files to"),
-  "archive-interval": textFlag("time between two segments of the archive"),
+  "archive-interval": textFlag(
+    "time between two segments of the archive; 10s by default",
+    DURATION,
+  ),
 };
 
 /** The flags that go to the server under the same names. */

@@ -44,7 +44,7 @@ export async function runRestore(call: Call): Promise<number> {
     keepsHistory: true,
     ...defaultBump(snapshot, backup, remains.revision),
   };
-  const members = await checkedMembers(terminal, request);
+  const members = await checkedMembers(call, request);
   const print = (lines: readonly string[]): void => {
     for (const line of lines) terminal.out(`${line}\n`);
   };

@@ -55,11 +55,11 @@ async function run(call: Call): Promise<number> {
 }
 
 /** The log lines of etcdutl at the start and the end. */
-function logged({ terminal }: Call, clear: () => void): Pick<DefragmentHooks, "begun" | "done"> {
+function logged(call: Call, clear: () => void): Pick<DefragmentHooks, "begun" | "done"> {
   const start = process.hrtime.bigint();
   return {
     begun: (path, bytes) => {
-      logToConsole(terminal, `${CALLER}:537`, "defragmenting", [
+      logToConsole(call, `${CALLER}:537`, "defragmenting", [
         ["path", path],
         ["current-db-size-bytes", bytes],
         ["current-db-size", siBytes(bytes)],
@@ -67,7 +67,7 @@ function logged({ terminal }: Call, clear: () => void): Pick<DefragmentHooks, "b
     },
     done: (path, bytesBefore, bytes) => {
       clear();
-      logToConsole(terminal, `${CALLER}:612`, "finished defragmenting directory", [
+      logToConsole(call, `${CALLER}:612`, "finished defragmenting directory", [
         ["path", path],
         ["current-db-size-bytes-diff", bytes - bytesBefore],
         ["current-db-size-bytes", bytes],

@@ -41,7 +41,7 @@ same member.`,
 const CALLER = "util/export.ts";
 
 async function run(call: Call): Promise<number> {
-  const { values, terminal } = call;
+  const { values } = call;
   inCompatMode(call, 0);
   const [dataDir, target] = [values.text("data-dir"), values.text("to")];
   for (const [flag, value] of Object.entries({ "data-dir": dataDir, to: target })) {
@@ -68,15 +68,15 @@ async function run(call: Call): Promise<number> {
     ["to", target],
     ["storage-version", storageVersion],
   ] as const;
-  logToConsole(terminal, CALLER, "exporting data directory", fields);
+  logToConsole(call, CALLER, "exporting data directory", fields);
   const note = (about: RestoreNote): void => {
-    if (about.kind === "rescued") logRescued(terminal, CALLER, about.index);
+    if (about.kind === "rescued") logRescued(call, CALLER, about.index);
   };
   await longWork(call, { isOfEtcd: false, note }, (outside) =>
     exportMember(new NodeDisk(), request, outside),
   );
   const warning = quotaWarning(new NodeDisk(), target);
-  if (warning !== undefined) logToConsole(terminal, CALLER, warning, [], "warn");
-  logToConsole(terminal, CALLER, "exported data directory", fields);
+  if (warning !== undefined) logToConsole(call, CALLER, warning, [], "warn");
+  logToConsole(call, CALLER, "exported data directory", fields);
   return ExitCode.success;
 }

@@ -38,7 +38,7 @@ const COMMAND_CALLER = "etcdutl/migrate_command.go";
 const SCHEMA_CALLER = "schema/migration.go";
 
 async function run(call: Call): Promise<number> {
-  const { values, terminal } = call;
+  const { values } = call;
   requireFlags(call, "data-dir", "target-version");
   const target = targetVersion(values.text("target-version"));
   const request = {
@@ -49,7 +49,7 @@ async function run(call: Call): Promise<number> {
   };
   const tell = (note: MigrateNote): void => {
     const { caller, message, fields, level } = line(note);
-    logToConsole(terminal, caller, message, fields, level);
+    logToConsole(call, caller, message, fields, level);
   };
   await migrateMember(new NodeDisk(), request, tell);
   return ExitCode.success;

@@ -28,7 +28,7 @@ export class RevisionTimes {
 
   /** Runs work with the members behind the endpoints. */
   static async with<T>(
-    { onAttemptFailure: _, ...options }: ClientOptions,
+    options: ClientOptions,
     work: (times: RevisionTimes) => Promise<T>,
   ): Promise<T> {
     const clients = options.endpoints.map(

@@ -12,7 +12,7 @@ import { encodeText } from "../../../base/byte-text.ts";
 import { goQuote } from "../../../base/go-quote.ts";
 import { GrpcCode } from "../../../base/grpc-code.ts";
 import { prefixRange } from "../../../base/key-range.ts";
-import { attemptReporter, type Session, withClient } from "../../../cli/connect.ts";
+import { type Session, withClient } from "../../../cli/connect.ts";
 import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { Client, RpcError } from "../../../client/index.ts";
@@ -51,16 +51,12 @@ export function pickLoad<T>(loads: Readonly<Record<LoadName, T>>, name: string):
 export function withClients<T>(
   session: Session,
   count: number,
-  terminal: Terminal,
   work: (clients: readonly [Client, ...Client[]]) => Promise<T>,
 ): Promise<T> {
-  const onAttemptFailure = attemptReporter(terminal, "etcd-client");
   // It has its own progress bar.
   const { onWait: _, ...options } = session.options;
   return withClient(options, async (first) => {
-    const others = Array.from({ length: count - 1 }, () => {
-      return new Client({ ...options, onAttemptFailure });
-    });
+    const others = Array.from({ length: count - 1 }, () => new Client(options));
     try {
       await Promise.all(others.map((client) => client.logIn()));
       return await work([first, ...others]);

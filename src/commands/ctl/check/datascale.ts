@@ -70,7 +70,7 @@ async function run(call: Call): Promise<number> {
   const load = pickLoad(loads, values.text("load"));
   const prefix = values.text("prefix");
   const session = await openSession(call);
-  const lines = await withClients(session, load.clients, terminal, async (clients) => {
+  const lines = await withClients(session, load.clients, async (clients) => {
     await requireNoKeys(clients[0], prefix, `${call.program.name} del --prefix ${prefix}`);
     const before = await readMemory(session, terminal, "before");
     const report = await write(clients, load, call);

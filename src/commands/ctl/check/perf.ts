@@ -69,7 +69,7 @@ async function runPerf(call: Call, load: PerfLoad): Promise<number> {
   const { terminal, values } = call;
   const prefix = values.text("prefix");
   const session = await openSession(call);
-  const report = await withClients(session, load.clients, terminal, async (clients) => {
+  const report = await withClients(session, load.clients, async (clients) => {
     const durationMs = load.seconds * 1000;
     const shown = `'${call.program.name} del --prefix ${prefix}'`;
     const pace = new SteadyPace(load.perSecond, performance.now() + durationMs);

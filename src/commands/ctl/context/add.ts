@@ -141,7 +141,7 @@ function settingsOf({ values }: Call, { endpoints, login }: ClientOptions): Sett
 
 /** @throws {CommandFailure} unless an endpoint accepts the login, and all that do are of one cluster */
 async function checkConnection(call: Call, options: ClientOptions): Promise<void> {
-  const { onAttemptFailure: _, onWait: __, ...quiet } = options;
+  const { onWait: _, ...quiet } = options;
   const clusters = new Set<bigint | undefined>();
   const ask = async (endpoint: string): Promise<string[]> => {
     const own = { ...quiet, endpoints: [endpoint] };

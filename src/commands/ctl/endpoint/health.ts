@@ -11,6 +11,7 @@ import type { EndpointHealth } from "../../../cli/print/printable.ts";
 import { healthLine } from "../../../cli/print/simple.ts";
 import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
 import { failureText } from "../../../client/failure-text.ts";
+import type { AttemptFailure } from "../../../client/index.ts";
 import { Client, RpcError } from "../../../client/index.ts";
 
 export const endpointHealth = command({
@@ -44,7 +45,9 @@ async function checkHealth(
   session: EndpointSession,
   endpoint: string,
 ): Promise<EndpointHealth> {
-  const onAttemptFailure = attemptReporter(call.terminal, "client");
+  const onAttemptFailure = call.program.isExact
+    ? attemptReporter(call.terminal, "client")
+    : ({ error }: AttemptFailure) => call.terminal.error(`${endpoint}: ${error}\n`);
   const { options: shared } = session;
   // On a terminal this is shown differently.
   const reports = shared.onWait === undefined ? { onAttemptFailure } : {};

@@ -68,7 +68,7 @@ async function run(call: Call): Promise<number> {
     const text = `${session.format} not supported as output format`;
     throw new CommandFailure(ExitCode.badFeature, text);
   }
-  const { onAttemptFailure: _, ...options } = session.options;
+  const { options } = session;
   const id = await withClient(options, (client) => memberIdOf(client, member, Date.now() + callMs));
   const parts = { id, name, urls, list, options, callMs, waitMs, terminal };
   const isNamed = id !== member.id;

@@ -75,9 +75,8 @@ async function run(call: Call): Promise<number> {
     signal: signals.signal,
     ...(values.changed(TIMEOUT_FLAG) ? { deadlineMs: commandDeadline(values) } : {}),
   };
-  // On a terminal, progress is shown instead of the log.
   const isWatched = isPersonHelped(call.program, terminal);
-  const log = isWatched ? undefined : terminal;
+  const log = call.program.isExact ? terminal : undefined;
   const progress = isWatched ? new ByteProgress(terminal) : undefined;
   try {
     // Errors in the client's own settings keep their exit code.

@@ -22,11 +22,10 @@ interface Answer {
  */
 export async function pickSnapshotSource(options: ClientOptions): Promise<ClientOptions> {
   // Members that do not answer are no news as long as one does.
-  const { onAttemptFailure: _, ...quiet } = options;
   const problems: string[] = [];
   const leaderless: string[] = [];
   const ask = async (endpoint: string): Promise<Answer[]> => {
-    const client = new Client({ ...quiet, endpoints: [endpoint] });
+    const client = new Client({ ...options, endpoints: [endpoint] });
     try {
       const limits = { deadlineMs: Date.now() + WAIT_MS, failsFast: true };
       const status = await client.call(MaintenanceService.status, {}, limits);

@@ -14,7 +14,6 @@ import { backupTimeFlag } from "../../../cli/flags/key-flags.ts";
 import { agoMs } from "../../../cli/flags/point-in-time.ts";
 import { identityFlag, recoveryTarget, timelineFlag } from "../../../cli/flags/recovery-flags.ts";
 import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
-import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { type ChosenBackup, chosenBackup } from "../../../cli/util/chosen-backup.ts";
 import { type ConsoleFields, logRescued, logToConsole } from "../../../cli/util/console-log.ts";
 import { longWork } from "../../../cli/util/long-work.ts";
@@ -129,7 +128,7 @@ async function run(call: Call): Promise<number> {
   const backup = await chosenBackup(values, target);
   const request = restoreRequest(call, backup);
   if (values.changed("output")) return restoreFile(call, request, backup);
-  const members = await checkedMembers(terminal, request);
+  const members = await checkedMembers(call, request);
   const disk = new NodeDisk();
   checkTargets(disk, request);
   const isHelped = isPersonHelped(call.program, terminal);
@@ -137,30 +136,25 @@ async function run(call: Call): Promise<number> {
   const print = (lines: readonly string[]): void => {
     for (const line of lines) terminal[isHelped ? "out" : "error"](`${line}\n`);
   };
-  if (call.program.isExact !== true) tell(call, sourceReport(request, backup), print);
+  const logsSteps = call.program.isExact === true;
+  if (!logsSteps) tell(call, sourceReport(request, backup), print);
   if (backup !== undefined && members.length > 1) print(durationWarnings(values, backup.point));
-  if (!isHelped) logToConsole(terminal, `${CALLER}:306`, "restoring snapshot", fields);
-  const reached = await buildDirectory(call, request, members, { print, logsSteps: !isHelped });
-  if (isHelped) terminal.out(resultOf(request, reached, members.length));
-  else logToConsole(terminal, `${CALLER}:334`, "restored snapshot", fields);
+  if (logsSteps) logToConsole(call, `${CALLER}:306`, "restoring snapshot", fields);
+  const reached = await buildDirectory(call, request, members, { print, logsSteps });
+  if (logsSteps) logToConsole(call, `${CALLER}:334`, "restored snapshot", fields);
+  else print(resultOf(request, reached, members.length));
   return ExitCode.success;
 }
 
 /** The members of the new cluster, after etcd's checks of the names and URLs. */
-export function checkedMembers(terminal: Terminal, request: RestoreRequest) {
+export function checkedMembers(call: Call, request: RestoreRequest) {
   const addressOf = createHostLookup({
     failed: (host, error) => {
       const fields = [
         ["host", host],
         ["error", error],
       ] as const;
-      logToConsole(
-        terminal,
-        "netutil/netutil.go:121",
-        "failed to resolve URL Host",
-        fields,
-        "warn",
-      );
+      logToConsole(call, "netutil/netutil.go:121", "failed to resolve URL Host", fields, "warn");
     },
   });
   return restoredMembers(request, addressOf);
@@ -204,7 +198,7 @@ export async function buildDirectory(
       doubts.push(...report.doubts);
     }
     // The other steps are the same each time.
-    if (logsSteps || about.kind === "rescued") logNote(call.terminal, about, request);
+    if (logsSteps || about.kind === "rescued") logNote(call, about, request);
   };
   await longWork(call, { isOfEtcd: true, note }, (outside) =>
     restoreSnapshot(new NodeDisk(), request, members, {
@@ -301,41 +295,41 @@ function resultOf(
   { dataDir, walDir, name }: RestoreRequest,
   { state, first }: Reached,
   count: number,
-): string {
+): string[] {
   const place = `--data-dir ${dataDir}${walDir === "" ? "" : ` --wal-dir ${walDir}`}`;
   const start =
     count > 1
       ? `Restore it for the other members too, then start each with its old flags, but ${place}`
       : `Start it with: etcdx server --name ${name} ${place}`;
   const bump = first === undefined ? "; the first start bumps it" : "";
-  return `Restored revision ${first ?? state} to ${dataDir}${bump}\n${start}\n`;
+  return [`Restored revision ${first ?? state} to ${dataDir}${bump}`, start];
 }
 
-function logNote(terminal: Terminal, note: RestoreNote, request: RestoreRequest): void {
+function logNote(call: Call, note: RestoreNote, request: RestoreRequest): void {
   switch (note.kind) {
     case "rescued":
-      return logRescued(terminal, "util/snapshot/restore.ts", note.index);
+      return logRescued(call, "util/snapshot/restore.ts", note.index);
     case "reached":
     case "replayed":
       return;
     case "trimmed": {
       const text = "Trimming membership information from the backend...";
-      return logToConsole(terminal, "schema/membership.go:125", text);
+      return logToConsole(call, "schema/membership.go:125", text);
     }
     case "raised": {
       const { from, by } = note;
-      logToConsole(terminal, `${CALLER}:397`, "bumping latest revision", [
+      logToConsole(call, `${CALLER}:397`, "bumping latest revision", [
         ["latest-revision", from],
         ["bump-amount", by],
         ["new-latest-revision", from + by],
       ]);
       if (request.keepsHistory) return;
       const fields = [["revision", from + by]] as const;
-      return logToConsole(terminal, `${CALLER}:414`, "marking revision compacted", fields);
+      return logToConsole(call, `${CALLER}:414`, "marking revision compacted", fields);
     }
     case "added": {
       const { id, peerUrls, isLearner } = note.member;
-      return logToConsole(terminal, "membership/cluster.go:408", "added member", [
+      return logToConsole(call, "membership/cluster.go:408", "added member", [
         ["cluster-id", note.clusterId.toString(16)],
         ["local-member-id", "0"],
         ["added-peer-id", id.toString(16)],
