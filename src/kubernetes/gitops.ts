@@ -67,6 +67,14 @@ export function isSuspended({ kind, spec, metadata }: StoredObject): boolean {
   return isSkipped || !automated || automated.enabled === false;
 }
 
+/** Whether a key is that of a source. Encryption hides all else. */
+export function isSourceKey(name: string): boolean {
+  const types = FLUX.map(({ group, kind }) => `${group}.toolkit.fluxcd.io/${kind}s`);
+  return [...types, "argoproj.io/applications", "argoproj.io/applicationsets"].includes(
+    name.split("/").slice(2, 4).join("/"),
+  );
+}
+
 /** Whether the deletion of a source may make its program delete the objects that it has applied. */
 export function prunesOnDeletion({ kind, apiVersion, spec, metadata }: StoredObject): boolean {
   const { finalizers = [] } = metadata;

@@ -75,6 +75,18 @@ export function volumeKey(
   return name ? `${locate(key)?.root}persistentvolumes/${name}` : undefined;
 }
 
+/** The key of the claim that a volume names; undefined for another object. */
+export function claimKey(
+  key: string,
+  object: {
+    is(kind: string): boolean;
+    readonly spec: { readonly claimRef?: { readonly namespace?: string; readonly name?: string } };
+  },
+): string | undefined {
+  const claim = object.is("PersistentVolume") ? object.spec.claimRef : undefined;
+  return claim && `${locate(key)?.root}persistentvolumeclaims/${claim.namespace}/${claim.name}`;
+}
+
 /** Whether the control plane creates this key in each namespace, without a record of its author. */
 export function isAutomatic(key: string): boolean {
   return /^\/[^/]+\/(serviceaccounts\/[^/]+\/default|configmaps\/[^/]+\/kube-root-ca\.crt)$/.test(

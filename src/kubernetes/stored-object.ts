@@ -49,7 +49,7 @@ export interface Spec {
   readonly nodeName?: string;
   readonly terminationGracePeriodSeconds?: number;
   readonly volumeName?: string;
-  readonly claimRef?: { readonly uid?: string };
+  readonly claimRef?: Readonly<Partial<Record<"uid" | "namespace" | "name", string>>>;
   readonly persistentVolumeReclaimPolicy?: string;
   readonly replicas?: number;
   readonly persistentVolumeClaimRetentionPolicy?: { readonly whenScaled?: string };

@@ -9,7 +9,7 @@ const ENCRYPTED = Buffer.from("k8s:enc:aescbc:v1:k:1");
 
 const volume = (persistentVolumeReclaimPolicy: string, uid = "c") => ({
   [VOLUME]: jsonObject("v1", "PersistentVolume", "v", {
-    spec: { persistentVolumeReclaimPolicy, claimRef: { uid } },
+    spec: { persistentVolumeReclaimPolicy, claimRef: { namespace: "shop", name: "c", uid } },
   }),
 });
 const claim = (metadata: object = {}, spec: object = { volumeName: "v" }) =>
@@ -45,6 +45,42 @@ test.each([
   const store = new Store();
   for (const uid of ["old", "new"]) store.write(volume(policy, uid));
   expect(store.plan()).toMatchObject([{ action }]);
+});
+
+test.each([
+  { claims: [], action: "conflict" },
+  { claims: [{ uid: "other" }], action: "conflict" },
+  { claims: [{ uid: "c", deletionTimestamp: "2027-01-01T00:00:00Z" }], action: "conflict" },
+  { claims: [{ uid: "c" }], action: "restore" },
+])("the return of the policy Delete beside the claims $claims is a $action", (sample) => {
+  for (const mistake of [volume("Retain"), without(volume(""))]) {
+    const store = new Store();
+    for (const pairs of [...sample.claims.map((each) => claim(each)), volume("Delete"), mistake])
+      store.write(pairs);
+    expect(store.plan()).toMatchObject([{ action: sample.action }]);
+  }
+});
+
+test("a volume comes back after its claim", () => {
+  const store = new Store();
+  const objects = [claim({ uid: "c" }), volume("Delete")];
+  for (const pairs of objects) store.write(pairs);
+  for (const [at, pairs] of objects.entries()) store.write(without(pairs), at === 0 ? 60_000 : 1);
+  const [own, its] = store.plan();
+  expect([own?.action, its?.action]).toEqual(["restore", "restore"]);
+  expect(its?.round).toBeGreaterThan(own?.round ?? Infinity);
+});
+
+test.each([
+  { type: "argoproj.io/applicationsets/shop", versions: 1, action: "conflict" },
+  { type: "persistentvolumes", versions: 2, action: "conflict" },
+  { type: "statefulsets/shop", versions: 2, action: "conflict" },
+  { type: "deployments/shop", versions: 2, action: "restore" },
+])("the undo of version $versions of encrypted $type is a $action", (sample) => {
+  const store = new Store();
+  for (let version = 0; version < sample.versions; version++)
+    store.write({ [`/registry/${sample.type}/x`]: Buffer.from(`${ENCRYPTED}${version}`) });
+  expect(store.plan()).toMatchObject([{ action: sample.action }]);
 });
 
 test.each([

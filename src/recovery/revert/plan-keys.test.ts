@@ -209,20 +209,6 @@ test("a custom resource does not come back in a version that its definition has 
   expect(actions).toEqual(["restore", "conflict"]);
 });
 
-test.each([
-  { phase: "Bound", action: "restore" },
-  { phase: "Released", action: "conflict" },
-])("the return of the policy Delete to a $phase volume is a $action", ({ phase, action }) => {
-  const store = new Store();
-  for (const persistentVolumeReclaimPolicy of ["Delete", "Retain"]) {
-    const more = { spec: { persistentVolumeReclaimPolicy }, status: { phase } };
-    store.write({
-      "/registry/persistentvolumes/v": jsonObject("v1", "PersistentVolume", "v", more),
-    });
-  }
-  expect(store.plan()).toMatchObject([{ action }]);
-});
-
 test("a claim does not shrink, even if it is restored whole", () => {
   const name = "/registry/persistentvolumeclaims/shop/c";
   const claim = (size: number) =>

@@ -3,9 +3,9 @@
 // An undo destroys nothing that it cannot take back. etcd has only the objects, so a volume's data is gone
 // for good, and so is an object that the garbage collector deletes without a change of its own.
 
-import { prunesOnDeletion } from "../../kubernetes/gitops.ts";
-import { HELM_RELEASE, locate, volumeKey } from "../../kubernetes/object-key.ts";
-import { StoredObject } from "../../kubernetes/stored-object.ts";
+import { isSourceKey, prunesOnDeletion } from "../../kubernetes/gitops.ts";
+import { claimKey, HELM_RELEASE, locate, volumeKey } from "../../kubernetes/object-key.ts";
+import { isOpaqueObject, StoredObject } from "../../kubernetes/stored-object.ts";
 import { kubectl, shown } from "./conflict.ts";
 import { type Dependent, type Dependents, isClaim, removesObject } from "./dependents.ts";
 import { isWrite, type Step } from "./step.ts";
@@ -15,7 +15,7 @@ const RETAIN = JSON.stringify({ spec: { persistentVolumeReclaimPolicy: "Retain" 
 /** Keys are binary strings. */
 export interface DestructionFacts {
   readonly dependents: Dependents;
-  /** The volume of each claim that the plan writes, or that a removed object owns, if it can be read. */
+  /** If they can be read: the volume of each claim that the plan writes or may delete, and the claim of each volume. */
   readonly volumes: ReadonlyMap<string, StoredObject>;
   /** The keys that the plan refers to, and that do not exist. */
   readonly absent: ReadonlySet<string>;
@@ -36,7 +36,7 @@ export function destructiveSteps(
   for (const step of plan.writes.values()) {
     const reason = removesObject(step)
       ? (keptByHelm(step) ?? deployed(step) ?? ownData(step, plan) ?? lostDependent(step, plan))
-      : (scaledClaims(step) ?? releasedVolume(step));
+      : (scaledClaims(step) ?? releasedVolume(step, plan));
     const harm = reason ?? (revertsRelease ? hiddenPolicy(step) : undefined);
     if (harm !== undefined) reasons.set(step.name, harm);
   }
@@ -52,7 +52,7 @@ function keptByHelm({ name, now }: Step): string | undefined {
 
 /** Argo CD and Flux own objects through marks instead of references, also older ones and those of other clusters. */
 function deployed({ name, now }: Step): string | undefined {
-  return now && prunesOnDeletion(now)
+  return (now ? prunesOnDeletion(now) : isSourceKey(name))
     ? `all that it deploys may be deleted with it, claims included; if that is intended, run ${kubectl("delete", name, now)}`
     : undefined;
 }
@@ -114,16 +114,27 @@ const isRetained = (volume: StoredObject | undefined): boolean =>
   volume?.spec.persistentVolumeReclaimPolicy === "Retain";
 
 /** Kubernetes erases a volume as soon as it names a claim that is gone, unless it is retained. */
-function releasedVolume({ name, action, before, now }: Step): string | undefined {
-  if (action !== "restore" || !now?.is("PersistentVolume")) return undefined;
+function releasedVolume({ name, action, before, now, isOpaque }: Step, plan: Plan) {
+  if (action !== "restore" || locate(name)?.type !== "persistentvolumes") return undefined;
   const next = StoredObject.of(name, before?.value);
-  const claim = next?.spec.claimRef?.uid;
-  const hasLostClaim =
-    (claim !== undefined && claim !== now.spec.claimRef?.uid) ||
-    (now.status.phase === "Released" && isRetained(now));
-  return hasLostClaim && !isRetained(next)
-    ? `its earlier claim is gone, so its earlier reclaim policy would destroy its data; correct what can be corrected with ${kubectl("edit", name, now)}`
-    : undefined;
+  if (next === undefined && !(before && isOpaqueObject(name, before.value))) return undefined;
+  const uid = next?.spec.claimRef?.uid;
+  const hasSameFate = now !== undefined && !isRetained(now) && now.spec.claimRef?.uid === uid;
+  if (next && (!uid || isRetained(next) || hasSameFate || hasClaim(name, next, plan)))
+    return undefined;
+  const advice =
+    now || isOpaque
+      ? `correct what can be corrected with ${kubectl("edit", name, now)}`
+      : "create it anew, with the reclaim policy Retain";
+  return `its earlier claim may be gone, so its earlier reclaim policy may destroy its data; ${advice}`;
+}
+
+/** Whether the claim that a volume names is known to exist after the undo. */
+function hasClaim(name: string, volume: StoredObject, { writes, volumes }: Plan): boolean {
+  const key = claimKey(name, volume) ?? "";
+  const step = writes.get(key);
+  const claim = step ? StoredObject.of(key, step.before?.value) : volumes.get(key);
+  return claim?.metadata.uid === volume.spec.claimRef?.uid && !claim?.isTerminating;
 }
 
 function retention(volume: string): string {
@@ -131,8 +142,11 @@ function retention(volume: string): string {
 }
 
 /** The controller of a StatefulSet can delete the claims of the pods that it removes. */
-function scaledClaims({ name, action, before, now }: Step): string | undefined {
-  if (action !== "restore" || !now?.is("StatefulSet")) return undefined;
+function scaledClaims({ name, action, before, now, isOpaque }: Step): string | undefined {
+  if (action !== "restore" || locate(name)?.type !== "statefulsets") return undefined;
+  if (isOpaque)
+    return `it is encrypted, and its earlier version may delete claims; correct it with ${kubectl("edit", name, now)}`;
+  if (now === undefined) return undefined;
   const { replicas = 1, persistentVolumeClaimRetentionPolicy: policy } =
     StoredObject.of(name, before?.value)?.spec ?? {};
   if (policy?.whenScaled !== "Delete") return undefined;

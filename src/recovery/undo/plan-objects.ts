@@ -5,7 +5,7 @@
 //
 //   first     the definitions, and then the ServiceAccounts
 //   then      a Deployment, then its ReplicaSets, then their Pods, each in a round of its own
-//   then      encrypted objects, the addresses of Services, and the deletes
+//   then      encrypted objects, the addresses of Services, volumes, and the deletes
 //   last      a deleted Namespace, since no controller can create anything in it before
 
 import { printable } from "../../base/terminal-text.ts";
@@ -184,7 +184,8 @@ function roundOf({ name, now }: Step, object: StoredObject, { byUid }: Plan): nu
   // No controller can create anything in a namespace that does not exist, but one empties a terminating one.
   if (object.is("Namespace")) return now === undefined ? ROUND.namespace : ROUND.container;
   if (contentPrefix(name) !== undefined) return ROUND.container;
-  if (needsItsService(name)) return ROUND.address;
+  // Kubernetes releases a volume whose claim has not come back yet.
+  if (needsItsService(name) || object.is("PersistentVolume")) return ROUND.address;
   let depth = 0;
   for (let owners = [object]; depth < OWNERS_MAX; depth++) {
     owners = [

@@ -4,7 +4,7 @@
 
 import { bytesOf } from "../../base/binary-string.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
-import { definitionKey, locate, volumeKey } from "../../kubernetes/object-key.ts";
+import { claimKey, definitionKey, locate, volumeKey } from "../../kubernetes/object-key.ts";
 import { isOpaqueObject, StoredObject } from "../../kubernetes/stored-object.ts";
 import { hasUpdateRule } from "../../kubernetes/update-rules.ts";
 import { shown } from "./conflict.ts";
@@ -67,7 +67,7 @@ class Needs {
     }
     if (definition !== undefined) this.definitions.add(definition);
     if (object.is("Service")) this.servicePrefixes.add(`${root}services/specs/`);
-    this.addVolume(volumeKey(name, object));
+    this.addVolume(volumeKey(name, object) ?? claimKey(name, object));
   }
 }
 

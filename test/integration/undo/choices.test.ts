@@ -224,7 +224,7 @@ test("the undo of one key checks and allocates a Service's port, and erases no v
 
   for (const persistentVolumeReclaimPolicy of ["Delete", "Retain"])
     await apply("persistentvolumes/v", "PersistentVolume", "kubectl-patch", {
-      spec: { persistentVolumeReclaimPolicy },
+      spec: { persistentVolumeReclaimPolicy, claimRef: { namespace: "a", name: "c", uid: "c" } },
       status: { phase: "Released" },
     });
   expect((await ctl("undo /registry/persistentvolumes/v --force")).code).toBe(1);

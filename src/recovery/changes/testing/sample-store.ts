@@ -106,7 +106,7 @@ export class Store {
     const volumes = new Map(
       [...this.present].flatMap(([name, { value }]) => {
         const object = StoredObject.of(name, value);
-        return object?.is("PersistentVolume") ? [[name, object] as const] : [];
+        return object?.kind.startsWith("PersistentVolume") ? [[name, object] as const] : [];
       }),
     );
     return planObjects(steps, { ...AROUND, dependents, volumes, ...related }, this.timeMs);
