@@ -6,6 +6,7 @@ import { Grouper } from "./grouper.ts";
 import { programsAmong } from "./list-changes.ts";
 import { WINDOW_MS } from "./neighbours.ts";
 import { MARGIN, type WriteStream } from "./read-writes.ts";
+import type { UnknownWrites } from "./unknown-writes.ts";
 
 /** The changes that an error names instead of an unknown one. */
 const SUGGESTED_MAX = 5;
@@ -19,6 +20,9 @@ export interface FoundChanges {
   readonly named: readonly [Change, ...Change[]];
   /** The changes of people before and after them, oldest first. */
   readonly listed: readonly Change[];
+  /** The writes before the history, if the reading would have needed them. */
+  readonly beginning: UnknownWrites | undefined;
+  readonly gaps: readonly UnknownWrites[];
 }
 
 /**
@@ -39,6 +43,8 @@ export async function findChanges(
   return {
     named: [changeWith(first, reading), ...others.map((id) => changeWith(id, reading))],
     listed: people.filter((change) => !programs.has(change)),
+    beginning: reading.beginning,
+    gaps: reading.gaps,
   };
 }
 
@@ -47,19 +53,41 @@ type Reading = Awaited<ReturnType<typeof readAround>>;
 async function readAround(stream: WriteStream, ids: readonly Revisions[], revision: number) {
   const end = Math.max(...ids.map(({ last }) => last));
   const changes: Change[] = [];
-  let [firstMs, later] = [0, 0];
+  const gaps: UnknownWrites[] = [];
+  let [firstMs, lastMs, reached, later] = [0, 0, 0, 0];
+  const noteTime = (unixMs: number): void => {
+    const gap = gaps.at(-1);
+    // Until a write shows a time, it has the last one from before the gap.
+    if (gap !== undefined && unixMs > gap.fromMs) gap.toMs ||= unixMs;
+    firstMs ||= unixMs;
+    lastMs = unixMs;
+  };
   const grouper = new Grouper({
     keepsValues: (first) => ids.some((id) => id.first === first),
     onChange: (change) => {
-      firstMs ||= change.unixMs;
+      noteTime(change.unixMs);
       if (change.first <= end || later++ < LATER_CHANGES_MAX) changes.push(change);
     },
-    onRoutine: (_, unixMs) => {
-      firstMs ||= unixMs;
-    },
+    onRoutine: (_, unixMs) => noteTime(unixMs),
   });
-  const { firstRevision } = await stream({ kind: "revision", revision }, grouper);
-  return { changes, firstRevision, firstMs };
+  const { firstRevision } = await stream(
+    { kind: "revision", revision },
+    {
+      add: (writes) => {
+        reached = writes[0]?.revision ?? reached;
+        grouper.add(writes);
+      },
+      routine: grouper.routine,
+      nameBy: (requesters) => grouper.nameBy(requesters),
+      interrupt: ({ isGap }) => {
+        grouper.interrupt();
+        if (isGap) gaps.push({ revision: reached, fromMs: lastMs, toMs: 0 });
+      },
+    },
+  );
+  const isCut = firstRevision > Math.max(revision - MARGIN.revisions, 1);
+  const beginning = isCut ? { revision: firstRevision, fromMs: 0, toMs: firstMs } : undefined;
+  return { changes, firstRevision, firstMs, beginning, gaps };
 }
 
 /** In a busy cluster, the margin of a reading is shorter than the window. Returns the revisions that cover it, or 0. */

@@ -134,7 +134,7 @@ async function fromBoth(reading: LiveReading) {
           ? `${gap.text} are compacted, and not archived yet; try again after the next segment`
           : "the cluster does not continue the archive: it was restored, or has lost its data";
       if (kind !== "different") reportGap(reading, text, revision);
-      sink.interrupt({ text, unixMs: 0 });
+      sink.interrupt({ text, unixMs: 0, isGap: kind === "compacted" });
       return kind === "compacted" ? oldest : ownStart(oldest);
     },
     add: (events) => {
@@ -275,7 +275,7 @@ async function replayPeriod(
     refuseUnlessForced: (...texts) => reporter.refuseUnlessForced(...texts),
     reportIncomplete: (text) => {
       reportGap(reading, text, archive.revision);
-      sink.interrupt({ text, unixMs: archive.unixMs });
+      sink.interrupt({ text, unixMs: archive.unixMs, isGap: true });
     },
   });
   for await (const events of versions.events()) addArchived(sink, events);

@@ -15,6 +15,8 @@ export interface Break {
   readonly text: string;
   /** 0 if it is not known. */
   readonly unixMs: number;
+  /** Whether writes are missing there. */
+  readonly isGap?: boolean;
 }
 
 /** The part of a period that one timeline has. */

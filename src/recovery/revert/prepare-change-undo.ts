@@ -3,9 +3,10 @@
 import type { KeyRange } from "../../base/key-range.ts";
 import type { Change, Revisions } from "../changes/change.ts";
 import { spansOf } from "../changes/change.ts";
-import { changeOfRevisions, findChanges } from "../changes/find-change.ts";
+import { changeOfRevisions, type FoundChanges, findChanges } from "../changes/find-change.ts";
 import { isCertain, type Part, partsAround, revisionsOf } from "../changes/parts.ts";
 import { type WriteSources, writesIn } from "../changes/read-writes.ts";
+import { mayBelongTo } from "../changes/unknown-writes.ts";
 import type { HistorySources } from "../history/joined-history.ts";
 import { timelineOfCluster } from "../read/choose-timeline.ts";
 import { conflict } from "../undo/conflict.ts";
@@ -47,13 +48,38 @@ export async function prepareChangeUndo(
   ids: readonly [Revisions, ...Revisions[]],
 ): Promise<ChangeUndoPlan & { named: readonly Change[]; parts: Part[]; isCertain: boolean }> {
   const gaps: Gap[] = [];
-  const { named, listed } = await findChanges(streamOf(undo, gaps), ids);
+  const found = await findChanges(streamOf(undo, gaps), ids);
+  const { named, listed } = found;
   const parts = partsAround(named, listed, undo.isSelected);
   const plan =
     named.length === 1
       ? await planOf(undo, named[0], gaps)
       : await prepareRevisionsUndo(undo, spansOf(revisionsOf(named)));
-  return { ...plan, named, parts, isCertain: isCertain(parts) || !plan.steps.some(isWrite) };
+  if (!plan.steps.some(isWrite)) return { ...plan, named, parts, isCertain: true };
+  const cut = await cutChanges(undo.sources, found);
+  for (const { id } of cut)
+    undo.sources.reporter.note(
+      `the history lacks writes close to change ${id}, so its command may have changed more`,
+    );
+  return { ...plan, named, parts, isCertain: isCertain(parts) && cut.length === 0 };
+}
+
+/** The named changes whose commands may have made writes that the history lacks. */
+async function cutChanges({ cluster, listed }: HistorySources, found: FoundChanges) {
+  const { named, beginning, gaps } = found;
+  const unknown = [...gaps];
+  if (beginning !== undefined) {
+    // In a quiet cluster, only a backup or a member shows how long ago the history has begun.
+    const { revision, toMs } = beginning;
+    const backups = listed?.all.bases.filter((base) => base.revision === revision) ?? [];
+    const times = [
+      toMs,
+      ...backups.map((it) => it.unixMs),
+      ...(await cluster.times.of([revision])),
+    ];
+    unknown.push({ ...beginning, toMs: Math.min(...times.map((each) => each || Infinity)) });
+  }
+  return named.filter((change) => unknown.some((each) => mayBelongTo(change, each, found.listed)));
 }
 
 /** The undo of exactly these revisions. */

@@ -72,6 +72,19 @@ test.each([
   expect({ code, data: await data() }).toEqual(wanted);
 });
 
+test("a change right after a compaction is uncertain, since its command may have begun before", async () => {
+  const { ctl, apply } = await cluster();
+  const label = (name: string) =>
+    apply(`configmaps/a/${name}`, "ConfigMap", "kubectl-create", { data: "new" });
+  const [first, second] = [await label("first"), await label("second")];
+  await ctl(`compaction ${first}`);
+  expect(await ctl(`undo --change ${second} --yes`)).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(`the history lacks writes[^]*undo --revisions ${second}`),
+  });
+  expect((await ctl(`undo --change ${second}`, "y\n")).code).toBe(0);
+});
+
 test("without a terminal, an uncertain undo prints the command of each choice", async () => {
   const { ctl, edits, data } = await script();
   for (const flag of ["--yes", "--dry-run"]) {

@@ -64,6 +64,8 @@ export function uncertaintyText(
   parts: readonly Part[],
   commandOf: (some: readonly Part[]) => string,
 ): string {
+  if (parts.length === 1)
+    return `the change may be only a part of a command; to revert it anyway, run: ${commandOf(parts)}`;
   const named = parts.filter(({ isNamed }) => isNamed);
   const more = parts.length - COMMANDS_MAX;
   return [
