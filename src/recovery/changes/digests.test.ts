@@ -150,6 +150,7 @@ test("a reading stops before a segment that is missing, damaged, or has no diges
   const { segments } = await archiveOf(HISTORY);
   const stopped = [1, 401, false];
   expect(await reached(segments.toSpliced(FIFTH, 1))).toEqual(stopped);
+  expect(await reached(segments.slice(1))).toEqual([0, 0, false]);
   const own = HISTORY.slice(400, 500).flat();
   const lease = own.find(({ name }) => name.includes("/leases/")) ?? expect.unreachable();
   expect(await reached(segments, ALL, lease.revision)).toEqual(stopped);

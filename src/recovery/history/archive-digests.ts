@@ -91,6 +91,8 @@ export class ArchiveDigests {
     const all = this.#after(base);
     const before = all.findLastIndex((file) => file.revision > 0 && !isAfter(file, start));
     const files = all.slice(Math.max(before, 0));
+    // No segment precedes the first one, so only the backup shows whether one is missing.
+    if (before < 0 && (files[0]?.firstIndex ?? 0) > base.index + 1) return undefined;
     const first = start.kind === "revision" ? start.revision : base.revision;
     const read: Digested = { first, revision: first, lastHash: EMPTY_BYTES, isAtEnd: false };
     const sinceMs = start.kind === "time" ? start.unixMs : 0;
