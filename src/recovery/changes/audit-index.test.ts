@@ -61,6 +61,18 @@ test.each([
   expect(authors(store).at(-1)).toBe(by);
 });
 
+test.each([
+  { laterMs: 8000, by: "(unknown)" },
+  { laterMs: 15_000, by: "ann, kubectl" },
+])("an edit without a time is by $by if bob's request is $laterMs ms later", ({ laterMs, by }) => {
+  const store = storeWith(event("ann", "patch", 1000, "a"), event("bob", "patch", laterMs, "a"));
+  const managedFields = [{ manager: "kubectl-create", time: new Date(START_MS).toISOString() }];
+  store.hasTimes = false;
+  for (const data of [{ key: "value" }, {}])
+    store.write(inShop("ConfigMap", "a", { managedFields }, { data }));
+  expect(authors(store).at(-1)).toBe(by);
+});
+
 test("a generated name is matched with a request without a name", () => {
   const store = storeWith(event("ann", "create", 0), event("ann", "create", 60_000));
   store.write(inShop("ConfigMap", "a-x7", { generateName: "a-" }));

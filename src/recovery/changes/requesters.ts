@@ -27,6 +27,8 @@ import { DIRECT, type ObjectWrite, type Write } from "./object-write.ts";
 
 /** How far a request may be from the time of its write. A member knows only the second of a write. */
 const SLACK_MS = { recorded: 100, exact: 1500, estimated: 2000 };
+/** Without leader election, only the API server's own lease shows the time, at this interval. */
+const ESTIMATE_AGE_MS_MAX = 11_000;
 /** The API server ends each request within this time. */
 const REQUEST_MS_MAX = 60_000;
 /** A log whose times differ from those in the objects is followed up to this far, once enough commands agree. */
@@ -116,7 +118,15 @@ export class Requesters {
     const candidates = this.#candidates(write, address, (clock) =>
       clock.periodOf(write, estimatedMs),
     );
-    const requester = onlyUser(candidates.map(({ request }) => request.requester));
+    // A write without a time may also be that of a later request, and the one in its period may have changed nothing.
+    const isEstimated = candidates.length > 0 && write.recordedMs === 0 && write.timeMs === 0;
+    const later = isEstimated
+      ? this.#candidates(write, address, ({ shiftMs }) => ({
+          fromMs: estimatedMs + shiftMs,
+          toMs: estimatedMs + shiftMs + ESTIMATE_AGE_MS_MAX,
+        }))
+      : [];
+    const requester = onlyUser([...candidates, ...later].map(({ request }) => request.requester));
     const [first] = candidates.filter(({ request }) => !request.isOfCollection);
     if (requester === undefined || first === undefined) return requester;
     this.#used.add(first.request);
