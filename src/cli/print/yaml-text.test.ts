@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { yamlText } from "./yaml-text.ts";
 
-test.each(["\x1b", "\x7f", "\x85", "\x9b", "\u2028", "\u202e", "\uffff"])(
+test.each(["\x1b", "\x7f", "\x85", "\x9b", "\u2028", "\u202e", "\ufeff", "\uffff"])(
   "a character that parsers or terminals act on is escaped: case %#",
   (mark) => {
     const data = [{ [`a${mark}`]: `b\\${mark}`, lines: `${mark}${"c".repeat(50)}\n d\n` }];
@@ -24,10 +24,13 @@ test("a key that is too long for one line only with its escapes is kept", () => 
   expect(parse(yamlText(data))).toEqual(data);
 });
 
-test.each(["<<", "=", "a\tb", "\ta\nb"])("text that parsers misread is quoted: %j", (text) => {
-  const quoted = JSON.stringify(text);
-  expect(yamlText({ [text]: text })).toBe(`${quoted}: ${quoted}\n`);
-});
+test.each(["<<", "=", "a\tb", "\ta\nb", "0o644", "-0X1F", "1e_3"])(
+  "text that parsers misread is quoted: %j",
+  (text) => {
+    const quoted = JSON.stringify(text);
+    expect(yamlText({ [text]: text })).toBe(`${quoted}: ${quoted}\n`);
+  },
+);
 
 test("other text keeps its style", () => {
   expect(yamlText({ key: "é", value: "yes", lines: "a\n\tb\n", id: 2n ** 63n })).toBe(

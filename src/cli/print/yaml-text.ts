@@ -3,13 +3,14 @@
 import { type ScalarTag, stringify } from "yaml";
 
 /** The package leaves these unescaped, but YAML parsers reject or change them, or terminals act on them. */
-const UNSAFE = /[\x7f-\x9f\u2028\u2029\ufffe\uffff\p{Bidi_Control}]/gu;
+const UNSAFE = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff\p{Bidi_Control}]/gu;
 
 /**
  * Text that some parser misreads without quotes: only white space, one line with a tab, text that begins
- * with a tab, and the merge and value keys of YAML 1.1.
+ * with a tab, the merge and value keys of YAML 1.1, and what only Go takes for a number, such as `0o644`.
  */
-const MISREAD = /^(?:[ \t\n]+|[^\t\n]*\t[^\n]*|\n*\t.*|<<|=)$/s;
+const MISREAD =
+  /^(?:[ \t\n]+|[^\t\n]*\t[^\n]*|\n*\t.*|<<|=|[-+]?0_*[box][\da-f_]+|[-+.\d][-+.\de]*_[-+.\de_]*)$/is;
 
 const escaped = (mark: string) => `\\u${mark.charCodeAt(0).toString(16).padStart(4, "0")}`;
 
