@@ -84,9 +84,20 @@ function keptAnnotations({ metadata }: StoredObject, later: StoredObject): strin
   );
 }
 
+/** Without the subresource, the status of a custom resource is a field like any other. */
+function hasOwnStatus(object: StoredObject): boolean {
+  const { managedFields = [] } = object.metadata;
+  return (
+    !object.is(object.kind) &&
+    managedFields.some(
+      ({ subresource, fieldsV1 }) => !subresource && "f:status" in Object(fieldsV1),
+    )
+  );
+}
+
 function withoutMaintained(object: StoredObject, isNew: boolean): Members {
-  const { apiVersion, kind, status: _, ...rest } = structuredClone(object.decoded);
-  const members: Members = { apiVersion, kind, ...rest };
+  const { apiVersion, kind, status, ...rest } = structuredClone(object.decoded);
+  const members: Members = { apiVersion, kind, ...rest, ...(hasOwnStatus(object) && { status }) };
   const metadata = membersAt(members, "metadata");
   for (const name of MAINTAINED) delete metadata[name];
   const annotations = membersAt(metadata, "annotations");
