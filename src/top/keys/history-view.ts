@@ -119,16 +119,18 @@ export class HistoryView {
         ? `Delete ${name}?`
         : `Give ${name} its value of revision ${revision} back?`;
     const run = async (): Promise<string> => {
-      const obstacle = await this.#restore(latest, revision);
+      const { obstacle, relapses } = await this.#restore(latest, revision);
       await this.read();
       this.#cursor.at = 0;
-      return outcomeText(obstacle, name, revision);
+      const outcome = outcomeText(obstacle, name, revision);
+      // The message has one line, and this matters more than the key.
+      return obstacle === undefined && relapses[0] ? `restored, but ${relapses[0]}` : outcome;
     };
     return { question, run };
   }
 
-  /** Returns why nothing was written; undefined on success. */
-  async #restore(latest: Version, revision: number): Promise<string | undefined> {
+  /** The obstacle is why nothing was written; undefined on success. */
+  async #restore(latest: Version, revision: number) {
     const { key } = latest;
     const now = await this.#versionAt(key, latest.revision);
     const earlier = await this.#versionAt(key, revision);
@@ -136,7 +138,8 @@ export class HistoryView {
     try {
       const undo = { key, now, earlier, includesLocks: false, dropsExpiredLeases: false };
       const plan = await prepareKeyUndo({ client, patienceMs: CALL_MS }, undo);
-      return plan.refusal ?? plan.doubts[0] ?? (await plan.write());
+      const obstacle = plan.refusal ?? plan.doubts[0] ?? (await plan.write());
+      return { obstacle, relapses: plan.relapses };
     } finally {
       client.close();
     }

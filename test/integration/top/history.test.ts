@@ -95,6 +95,19 @@ test("bringing back a deletion destroys nothing that an undo would leave", async
   expect(await get(key)).toBe(kept);
 });
 
+test("an object that comes back names the program that will write it again", async () => {
+  const { play, put } = await start();
+  const key = "/registry/configmaps/shop/c";
+  for (const time of ["2027-01-01T00:00:00Z", "2027-01-02T00:00:00Z"]) {
+    const metadata = { uid: "u", managedFields: [{ manager: "kustomize-controller", time }] };
+    await put(key, JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata }));
+  }
+  await play("2", "> /");
+  await play("h", "what each changed");
+  await play("jr", `Give ${key} its value`);
+  await play("y", "restored, but Flux manages ConfigMap shop/c");
+});
+
 test("a search selects a key that is newer than the list", async () => {
   const { play, put } = await start();
   await put("alpha", "1");
