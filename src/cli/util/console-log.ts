@@ -11,8 +11,6 @@ export type ConsoleFields = readonly (readonly [name: string, value: ConsoleValu
 
 export type ConsoleLevel = "info" | "warn" | "error";
 
-const PREFIXES = { info: "", warn: "Warning: ", error: "Error: " } as const;
-
 /** Writes a step of the offline program to standard error. Under etcdutl's name, it is a log line in its format. */
 export function logToConsole(
   { program, terminal }: Console,
@@ -23,7 +21,9 @@ export function logToConsole(
 ): void {
   if (program.isExact !== true) {
     const details = fields.map(([name, value]) => `${name} ${valueText(value)}`).join(", ");
-    terminal.error(`${PREFIXES[level]}${message}${details && ` (${details})`}\n`);
+    terminal.error(
+      `${level === "info" ? "" : "Warning: "}${message}${details && ` (${details})`}\n`,
+    );
     return;
   }
   const json = fields.map(([name, value]) => `${JSON.stringify(name)}: ${valueText(value)}`);

@@ -9,7 +9,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { ctlProgram } from "../../../src/commands/ctl/index.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { genuineCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
@@ -17,10 +16,7 @@ import { isThorough } from "../../support/harness/thorough.ts";
 import type { CompareCase } from "./compare-case.ts";
 import { compareCases } from "./compare-cases.ts";
 import { withoutCallerPositions } from "./go-callers.ts";
-import { type Outcome, type RunOptions, runOther, runOwn } from "./run-ctl.ts";
-
-/** Our program when it is called by the name of etcd's program. */
-const exactProgram = { ...ctlProgram, isExact: true };
+import { type Outcome, type RunOptions, runExactCtl, runOther } from "./run-ctl.ts";
 
 const etcdctl = join(import.meta.dirname, "../../interop/bin/etcdctl");
 const command = genuineCommand();
@@ -116,7 +112,7 @@ describe.runIf(runs)("our etcdctl beside the genuine one", () => {
     const running = runOther([etcdctl], genuine.words, genuine.options);
     // Only programs that wait for their timeout run at the same time.
     if (!item.line.includes("--command-timeout")) await running;
-    const mine = await runOwn(exactProgram, own.words, own.options);
+    const mine = await runExactCtl(own.words, own.options);
     const expected = await running;
     expect(comparable(mine, server, item)).toEqual(comparable(expected, theirs, item));
   });

@@ -19,7 +19,7 @@ import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { isThorough, sampleOf } from "../../support/harness/thorough.ts";
 
-const program = join(import.meta.dirname, "../../../bin/etcdx");
+const bin = join(import.meta.dirname, "../../../bin");
 const TIMEOUT_MS = 120_000;
 const CHANGES = 4000;
 
@@ -37,8 +37,8 @@ class Working {
   readonly #lines = new Set<() => void>();
   #log = "";
 
-  constructor(words: readonly string[]) {
-    this.#child = spawn(process.execPath, [program, ...words], {
+  constructor(name: string, words: readonly string[]) {
+    this.#child = spawn(process.execPath, [join(bin, name), ...words], {
       stdio: ["ignore", "ignore", "pipe"],
     });
     this.#child.stderr?.setEncoding("utf8").on("data", (text: string) => {
@@ -68,8 +68,12 @@ class Working {
   }
 }
 
-const util = (line: string) =>
-  new Working(["util", ...line.split(" ").map((word) => word.replace(/\bD\//, `${folder}/`))]);
+/** Only under etcdutl's name does a restore say when it begins. */
+function util(line: string): Working {
+  const words = line.split(" ").map((word) => word.replace(/\bD\//, `${folder}/`));
+  const isRestore = line.startsWith("snapshot restore");
+  return isRestore ? new Working("etcdutl", words) : new Working("etcdx", ["util", ...words]);
+}
 
 /** Names and checksums of all files below a path. */
 function contents(path: string): string[] {
@@ -103,8 +107,11 @@ beforeEach(() => {
 });
 
 const works = [
-  ["snapshot restore D/s.db --data-dir D/target", "restoring snapshot"],
-  ["snapshot restore D/s.db --data-dir D/target --wal-dir D/log", "restoring snapshot"],
+  ["snapshot restore D/s.db --data-dir D/target --format etcdx", "restoring snapshot"],
+  [
+    "snapshot restore D/s.db --data-dir D/target --wal-dir D/log --format etcdx",
+    "restoring snapshot",
+  ],
   ["snapshot restore D/s.db --data-dir D/target --format go", "restoring snapshot"],
   ["export --data-dir D/own --to D/target", "exporting data directory"],
   ["defrag --data-dir D/go", "defragmenting"],
@@ -211,8 +218,8 @@ test.each(sampleOf([undefined, "the old one"], 2))(
     try {
       const path = join(folder, "a.db");
       if (old !== undefined) writeFileSync(path, old);
-      const words = ["ctl", "--endpoints", server.endpoint, "snapshot", "save", path];
-      const working = new Working(words);
+      const words = ["--endpoints", server.endpoint, "snapshot", "save", path];
+      const working = new Working("etcdctl", words);
       await working.logged('"fetching snapshot"');
       const end = await working.end("SIGINT");
       expect(end.code).not.toBe(0);

@@ -20,7 +20,7 @@ import { sampleOf } from "../../support/harness/thorough.ts";
 import { FakeServer } from "./fake-server.ts";
 import type { OutputCase } from "./output-case.ts";
 import { outputCases } from "./output-cases.ts";
-import { type Outcome, runCtl, runOther } from "./run-ctl.ts";
+import { type Outcome, runCtl, runExactCtl, runOther } from "./run-ctl.ts";
 
 const folder = join(import.meta.dirname, "output");
 const etcdctl = join(import.meta.dirname, "../../interop/bin/etcdctl");
@@ -86,11 +86,11 @@ function runsOf(item: OutputCase): Run[] {
   }));
 }
 
-function start({ item, words }: Run, program?: string): Promise<Outcome> {
+function start({ item, words }: Run, program = runCtl): Promise<Outcome> {
   item.prepare(server);
   const line = [...words, "--endpoints", server.endpoint];
   const options = item.stdin === undefined ? {} : { stdin: item.stdin };
-  return program === undefined ? runCtl(line, options) : runOther([program], line, options);
+  return program(line, options);
 }
 
 /** A case with the outputs of all its runs, as its file holds it. */
@@ -127,8 +127,12 @@ describe.runIf(genuine)("the genuine etcdctl asks and prints the same", () => {
     server.take();
     const ours = record(await start(run), server);
     const asked = requests(server);
-    const theirs = record(await start(run, etcdctl), server);
+    const theirs = record(await start(run, (...line) => runOther([etcdctl], ...line)), server);
     expect(asked).toEqual(requests(server));
-    expect(theirs).toBe(ours);
+    if (theirs === ours) return;
+    // Only the log lines differ, which the name `etcdctl` has too.
+    expect(theirs).toBe(record(await start(run, runExactCtl), server));
+    const attempts = /^(?:\{"level":"warn"|127\.0\.0\.1:2379: rpc error).*\n/gm;
+    expect(ours.replace(attempts, "")).toBe(theirs.replace(attempts, ""));
   });
 });

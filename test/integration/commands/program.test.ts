@@ -352,8 +352,9 @@ describe("TLS", () => {
     const outcome = await runCtl(["put", "a", "b", "--endpoints", endpoint, ...flags]);
     server.stop();
     expect(outcome.code).toBe(1);
-    expect(outcome.stderr).toContain("authentication handshake failed");
-    expect(outcome.stderr).toMatch(/Error: context deadline exceeded\n$/);
+    expect(outcome.stderr).toBe(
+      "Error: context deadline exceeded\nthe server's certificate is signed by an unknown CA: set --cacert to that CA\n",
+    );
     expect(server.take()).toEqual([]);
   });
 

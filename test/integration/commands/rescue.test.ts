@@ -11,7 +11,7 @@ import { tempDir } from "../../support/harness/temp-dir.ts";
 import { ownDirectory } from "./member-directory.ts";
 import { type Outcome, runOwn } from "./run-ctl.ts";
 
-const SAID = /\twarn\t.*may be missing\t\{"last-entry": 27\}/;
+const SAID = /^Warning: .*may be missing \(last-entry 27\)$/m;
 let member = "";
 let store = "";
 let made = "";

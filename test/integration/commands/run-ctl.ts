@@ -79,6 +79,11 @@ export function runCtl(words: readonly string[], options: RunOptions = {}): Prom
   return runOwn(ctlProgram, words, options);
 }
 
+/** Runs it as under the name `etcdctl`. */
+export function runExactCtl(words: readonly string[], options: RunOptions = {}): Promise<Outcome> {
+  return runOwn({ ...ctlProgram, isExact: true }, words, options);
+}
+
 /** Runs one of our programs in this process. */
 export async function runOwn(
   program: Program,

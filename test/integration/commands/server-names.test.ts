@@ -11,14 +11,14 @@ import { TestAuthority } from "../../support/harness/certificates.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { sampleOf } from "../../support/harness/thorough.ts";
 import { FakeServer } from "./fake-server.ts";
-import { type Outcome, runCtl, runOther } from "./run-ctl.ts";
+import { type Outcome, runExactCtl, runOther } from "./run-ctl.ts";
 
 const etcdctl = join(import.meta.dirname, "../../interop/bin/etcdctl");
 /** The programs wait this long, and can name the cause only if a handshake has failed by then. */
 const TIMEOUT = "--command-timeout=3s";
 
 type Run = (words: readonly string[]) => Promise<Outcome>;
-const programs: (readonly [string, Run])[] = [["ours", runCtl]];
+const programs: (readonly [string, Run])[] = [["ours", runExactCtl]];
 if (existsSync(etcdctl)) programs.push(["etcd's", (words) => runOther([etcdctl], words)]);
 
 const cases: readonly (readonly [name: string, hosts: string[], host: string, text: string])[] = [

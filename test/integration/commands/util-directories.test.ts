@@ -124,6 +124,8 @@ async function run(
 }
 
 const ours = (line: string) => run(own, line, (words) => runOwn(utilProgram, words));
+const exact = (line: string) =>
+  run(own, line, (words) => runOwn({ ...utilProgram, isExact: true }, words));
 const genuine = (line: string) => run(theirs, line, (words) => runOther([etcdutl ?? ""], words));
 
 /** Only the text of the usage may differ, not the output around it. */
@@ -133,7 +135,7 @@ function withoutUsage(outcome: Outcome): Outcome {
 }
 
 async function expectSame(...lines: readonly string[]): Promise<void> {
-  for (const line of lines) expect(await ours(line), line).toEqual(await genuine(line));
+  for (const line of lines) expect(await exact(line), line).toEqual(await genuine(line));
   for (const name of Object.keys(versions)) {
     expect(answers(join(own, name))).toEqual(answers(join(theirs, name)));
   }
@@ -258,7 +260,7 @@ describe("a store of our own", () => {
     const size = disk.stat(file)?.size ?? 0;
     const outcome = await ours("defrag --data-dir DIR/new");
     expect(outcome).toMatchObject({ code: 0, stdout: "" });
-    expect(outcome.stderr).toContain('"path": "new/member/snap/store.lmdb"');
+    expect(outcome.stderr).toContain('path "new/member/snap/store.lmdb"');
     expect(disk.stat(file)?.size).toBeLessThan(size / 2);
     expect(await storeRows(member)).toEqual(before);
     expect(disk.list(join(member, "member/snap"))).toEqual([
@@ -273,7 +275,7 @@ describe("a store of our own", () => {
       const row = (await storeRows(join(own, "new"))).get("meta storageVersion");
       return row === undefined ? undefined : Buffer.from(row, "hex").toString();
     };
-    expect((await ours(to("3.6"))).stderr).toContain('{"new-storage-version": "3.6.0"}');
+    expect((await ours(to("3.6"))).stderr).toContain('new-storage-version "3.6.0"');
     expect(await stored()).toBe("3.6.0");
     expect((await ours(to("3.5"))).code).toBe(0);
     expect(await stored()).toBeUndefined();

@@ -114,7 +114,7 @@ describe.runIf(etcdutl !== undefined)("beside genuine etcdutl", () => {
       const [mine, other] = [await ours(words), await genuine(words)];
       const ofBoth = (text: string) =>
         text.replace(
-          /^(?:audit|check|db|export|list|prune|recover|statefulset|wal|--data-dir|--identity)\n/gm,
+          /^(?:audit|check|db|export|list|prune|recover|rejoin|statefulset|wal|--data-dir|--identity)\n/gm,
           "",
         );
       expect(ofBoth(mine.stdout)).toBe(ofBoth(other.stdout));

@@ -17,7 +17,6 @@ import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
 import { type ChosenBackup, chosenBackup } from "../../../cli/util/chosen-backup.ts";
 import { type ConsoleFields, logRescued, logToConsole } from "../../../cli/util/console-log.ts";
 import { longWork } from "../../../cli/util/long-work.ts";
-import type { Member } from "../../../core/membership/index.ts";
 import type { RestoreNote } from "../../../offline/build/restore-build.ts";
 import {
   bumpAbove,
@@ -172,7 +171,9 @@ interface BuildOptions {
   readonly print: (lines: readonly string[]) => void;
   readonly logsSteps: boolean;
   /** Judges the members that the source lists. */
-  readonly doubtsAbout?: (members: readonly Member[]) => readonly string[];
+  readonly doubtsAbout?: (
+    members: Extract<RestoreNote, { kind: "trimmed" }>["members"],
+  ) => readonly string[];
 }
 
 /** Creates the data directory, unless its source raises a doubt. */
