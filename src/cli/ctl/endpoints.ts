@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { ClusterService } from "../../api/gen/etcdserverpb.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
+import type { AttemptFailure } from "../../client/index.ts";
 import type { Call } from "../command.ts";
 import { commandDeadline, openSession, type Session, withClient } from "../connect.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
@@ -12,7 +14,7 @@ export interface EndpointSession extends Session {
 
 /** The configured endpoints or, with the cluster flag, the client URLs of all members. */
 export async function openEndpointSession(call: Call): Promise<EndpointSession> {
-  const session = await openSession(call, { isList: true });
+  const session = tellingCauses(call, await openSession(call, { isList: true }));
   const { values, program } = call;
   if (!values.bool("cluster")) return { ...session, endpoints: session.options.endpoints };
   try {
@@ -30,4 +32,17 @@ export async function openEndpointSession(call: Call): Promise<EndpointSession> 
     const text = `failed to fetch endpoints from etcd cluster member list: ${error.message}`;
     throw new CommandFailure(ExitCode.error, text, { cause: error });
   }
+}
+
+/**
+ * These commands go on after an endpoint has failed, so no advice follows, and its error is only a timeout.
+ * etcdctl logs the cause, and a terminal shows it while the command waits.
+ */
+function tellingCauses({ program, terminal }: Call, session: Session): Session {
+  if (program.isExact === true || session.options.onWait !== undefined) return session;
+  const onAttemptFailure = ({ target, error }: AttemptFailure): void => {
+    const cause = /latest balancer error: (.*)/.exec(error)?.[1];
+    if (cause) terminal.error(`${escapeForTerminal(`${target}: ${cause}`)}\n`);
+  };
+  return { ...session, options: { ...session.options, onAttemptFailure } };
 }

@@ -358,6 +358,18 @@ describe("TLS", () => {
     expect(server.take()).toEqual([]);
   });
 
+  test.each(["endpoint status", "endpoint status --cluster", "defrag"])(
+    "%s names that cause too",
+    async (line) => {
+      const server = await start(certificate(tempDir()));
+      const flags = ["--endpoints", `https://${server.endpoint}`, "--command-timeout", "3s"];
+      const outcome = await runCtl([...line.split(" "), ...flags]);
+      server.stop();
+      expect(outcome).toMatchObject({ code: 1, stdout: "" });
+      expect(outcome.stderr).toMatch(/^[\d.:]+: .*certificate signed by unknown authority/);
+    },
+  );
+
   test("unless the check is switched off", async () => {
     const files = certificate(tempDir());
     const server = await start(files);
