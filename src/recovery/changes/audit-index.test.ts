@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { AuditIndex } from "./audit-index.ts";
 import { Requesters } from "./requesters.ts";
 import { inShop, Store, without } from "./testing/sample-store.ts";
@@ -71,6 +71,33 @@ test.each([
   for (const data of [{ key: "value" }, {}])
     store.write(inShop("ConfigMap", "a", { managedFields }, { data }));
   expect(authors(store).at(-1)).toBe(by);
+});
+
+/** As kubectl creates it, with the second in which the API server has done that. */
+const createdAt = (atMs: number) =>
+  inShop("ConfigMap", "a", {
+    uid: `${atMs}`,
+    managedFields: [{ manager: "kubectl-create", time: new Date(60_000 + atMs).toISOString() }],
+  });
+
+test.each([
+  { delayMs: 0, names: ["ann", "ann", "bob"] },
+  { delayMs: 5000, names: [undefined, "ann", undefined] },
+  { delayMs: 20_000, names: [undefined, "ann", undefined] },
+])("no delete gets the name of another if the archive is $delayMs ms late", (sample) => {
+  const store = storeWith(
+    event("ann", "create", 0, "a"),
+    event("ann", "delete", 10_000, "a"),
+    event("ann", "create", 10_100, "a"),
+    event("bob", "delete", 15_000, "a"),
+  );
+  const asked = vi.spyOn(Requesters.prototype, "ofObject");
+  onTestFinished(() => asked.mockRestore());
+  store.write(createdAt(0));
+  store.write(without(A), 10_000 + sample.delayMs);
+  store.write(createdAt(10_000), 100);
+  store.write(without(A), sample.delayMs ? 0 : 4900);
+  expect(asked.mock.results.slice(1).map(({ value }) => value?.user)).toEqual(sample.names);
 });
 
 test("a generated name is matched with a request without a name", () => {

@@ -72,6 +72,17 @@ class LogClock {
     // The control plane renews a lease every two seconds, so the write is shortly after the last time shown.
     return estimatedMs > 0 ? around(estimatedMs + 1000 + shiftMs, SLACK_MS.estimated) : undefined;
   }
+
+  /**
+   * When the request of a write that records no time can have run at all. An archive or a member that catches up
+   * gives each write the time of its arrival, and `lagMs` then holds a delay that differs from write to write.
+   */
+  widestPeriodOf({ timeMs }: ObjectWrite, estimatedMs: number, earliestMs: number): Period {
+    const { shiftMs, lagMs = shiftMs } = this;
+    return timeMs > 0
+      ? { fromMs: earliestMs + shiftMs, toMs: timeMs + Math.max(lagMs, shiftMs) + SLACK_MS.exact }
+      : { fromMs: estimatedMs + shiftMs, toMs: estimatedMs + shiftMs + ESTIMATE_AGE_MS_MAX };
+  }
 }
 
 interface Period {
@@ -90,6 +101,8 @@ export class Requesters {
   readonly #clocks: ReadonlyMap<ApiLog, LogClock>;
   /** The requests that explain an earlier write. */
   readonly #used = new Set<ApiRequest>();
+  /** When the last matched request with a recorded time began, as objects record it. No later write precedes that. */
+  #earliestMs = 0;
 
   constructor(index: AuditIndex) {
     this.#index = index;
@@ -118,20 +131,21 @@ export class Requesters {
     const candidates = this.#candidates(write, address, (clock) =>
       clock.periodOf(write, estimatedMs),
     );
-    // A write without a time may also be that of a later request, and the one in its period may have changed nothing.
-    const isEstimated = candidates.length > 0 && write.recordedMs === 0 && write.timeMs === 0;
-    const later = isEstimated
-      ? this.#candidates(write, address, ({ shiftMs }) => ({
-          fromMs: estimatedMs + shiftMs,
-          toMs: estimatedMs + shiftMs + ESTIMATE_AGE_MS_MAX,
-        }))
+    // The write may be late, and the request in its period may be that of another write, or have changed nothing.
+    const isDoubtful = candidates.length > 0 && write.recordedMs === 0;
+    const rivals = isDoubtful
+      ? this.#candidates(write, address, (clock) =>
+          clock.widestPeriodOf(write, estimatedMs, this.#earliestMs),
+        )
       : [];
-    const requester = onlyUser([...candidates, ...later].map(({ request }) => request.requester));
+    const requester = onlyUser([...candidates, ...rivals].map(({ request }) => request.requester));
     const [first] = candidates.filter(({ request }) => !request.isOfCollection);
     if (requester === undefined || first === undefined) return requester;
     this.#used.add(first.request);
-    if (write.recordedMs > 0 && write.timeMs > 0)
-      first.clock.lagMs = first.request.endMs - write.timeMs;
+    if (write.recordedMs > 0) {
+      this.#earliestMs = Math.max(this.#earliestMs, first.request.startMs - first.clock.shiftMs);
+      if (write.timeMs > 0) first.clock.lagMs = first.request.endMs - write.timeMs;
+    }
     return first.request.requester;
   }
 
