@@ -100,6 +100,21 @@ test.each([
   expect(asked.mock.results.slice(1).map(({ value }) => value?.user)).toEqual(sample.names);
 });
 
+test("a request gives no name to the creations that seem direct in a late archive", () => {
+  const store = storeWith(event("bob", "patch", 120_000, "a"));
+  const old = (name: string) =>
+    inShop("ConfigMap", name, { creationTimestamp: new Date(START_MS).toISOString() });
+  store.write(inShop("ConfigMap", "a", {}, { data: { key: "value" } }));
+  store.write(old("b"), 120_000);
+  store.write(A, 0);
+  store.write(old("c"), 0);
+  const rows = store.changes.slice(1).map(({ by, effects }) => [by, effects.size]);
+  expect(rows).toEqual([
+    ["(direct)", 2],
+    ["bob, kubectl", 1],
+  ]);
+});
+
 test("a generated name is matched with a request without a name", () => {
   const store = storeWith(event("ann", "create", 0), event("ann", "create", 60_000));
   store.write(inShop("ConfigMap", "a-x7", { generateName: "a-" }));

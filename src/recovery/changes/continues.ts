@@ -25,6 +25,8 @@ export function continues(change: Change, write: ObjectWrite, distance: Distance
   if (change.author === HELM) return continuesHelm(change, write, distance);
   if (distance.hasPaused) return false;
   if (change.author === DIRECT) return continuesUndo(write, distance);
+  // A request to the API server is no part of an undo, and must not give its name to one.
+  if (write.author === DIRECT && change.requester !== undefined) return false;
   if (write.isHelmRecord && write.author === HELM) return false;
   const effect = change.effects.get(write.name);
   if (effect !== undefined) {
@@ -49,8 +51,9 @@ function continuesHelm({ places }: Change, write: ObjectWrite, distance: Distanc
 }
 
 /** An undo writes without a pause, and only some of its writes show that they have bypassed the API server. */
-function continuesUndo({ author }: ObjectWrite, { isClose }: Distance): boolean {
-  return author === DIRECT || (isClose && (author === UNKNOWN || author === DELETE));
+function continuesUndo({ author, requester }: ObjectWrite, { isClose }: Distance): boolean {
+  const isUnexplained = requester === undefined && (author === UNKNOWN || author === DELETE);
+  return author === DIRECT || (isClose && isUnexplained);
 }
 
 function continuesWithDelete(
