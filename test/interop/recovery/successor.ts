@@ -100,7 +100,13 @@ export class Successor {
       expect.soft(after, about).toEqual(before);
       // A successor that has all of the archive up to a gap continues it, so the usual doubt applies.
       const isGuess = flags.length === 0 && stderr.includes("several writes follow that time");
-      if (targets.isListed(target) && !isGuess && !targets.isUncertain(target, stderr))
+      // For the same reason, it may keep a key that has a later write, and say so.
+      const [, from] = /hanges after revision (\d+)/.exec(stdout) ?? [];
+      const isKept =
+        flags.length === 0 &&
+        stderr.includes("kept because of a later write") &&
+        this.#reachesGap(Number(from));
+      if (targets.isListed(target) && !isGuess && !isKept && !targets.isUncertain(target, stderr))
         expect.soft(!isDeletedOnly && stderr.includes("--deleted"), about).toBe(true);
       targets.counts.rejected++;
       return;
