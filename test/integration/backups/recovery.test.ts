@@ -139,7 +139,7 @@ test("a member with --rejoin warns when its cluster has outgrown --initial-clust
   expect(warnings(second)).toEqual([]);
 });
 
-test("the cluster ID of a restore depends on the snapshot and the bump, except with etcd's flags", async () => {
+test("each restore gives another cluster ID, except with etcd's flags", async () => {
   const other = await ownSnapshot();
   const idOf = async (...words: readonly string[]): Promise<bigint> => {
     const wal = join(await restore(...words), "member", "wal");
@@ -151,7 +151,7 @@ test("the cluster ID of a restore depends on the snapshot and the bump, except w
     await idOf(SNAPSHOT),
     await idOf(other, "--bump-revision=7"),
   ];
-  expect([ids[0] === ids[1], new Set(ids).size]).toEqual([true, 3]);
+  expect(new Set(ids).size).toBe(4);
   expect(await idOf(other, "--mark-compacted=false")).toBe(0xcdf818194e3a8c32n);
 });
 

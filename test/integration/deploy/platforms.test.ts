@@ -5,6 +5,7 @@
 
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { binariesIn, checkLibraryVersions } from "../../../scripts/library-versions.ts";
@@ -59,7 +60,14 @@ test("on Windows the server says that it needs WSL", () => {
   const cwd = tempDir();
   const pretend = join(cwd, "windows.cjs");
   writeFileSync(pretend, 'Object.defineProperty(process, "platform", { value: "win32" });');
-  const words = ["--require", pretend, ...etcdxCommand().words.slice(1)];
+  // There, npm installs the native modules for Windows. This machine's builds stand in for them.
+  const native = ["lmdb", "@node-rs/bcrypt"].map((name) =>
+    createRequire(import.meta.url).resolve(name),
+  );
+  const words = [
+    ...[...native, pretend].map((path) => `--require=${path}`),
+    ...etcdxCommand().words.slice(1),
+  ];
   const { status, stderr } = spawnSync(process.execPath, words, { cwd, encoding: "utf8" });
   expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining("WSL 2") });
 });

@@ -41,7 +41,7 @@ test("--backup-dir, -interval, -keep and -command: regular backups, of which the
     const line = ["snapshot", "restore", "--from", elsewhere, ...words, "--data-dir", target];
     const { code, stderr } = await runOwn(utilProgram, line);
     expect(code, stderr).toBe(0);
-    return /"path": "([^"]*)"/.exec(stderr)?.[1] ?? "";
+    return /^(?:Snapshot|Backup) ([^\s,]+)/.exec(stderr)?.[1] ?? "";
   };
   const [first = "", second = ""] = carried;
   const secondsLater = second.replace(/^etcd-(.*T\d\d)(\d\d)(\d\d)Z.db$/, "$1:$2:$3Z");

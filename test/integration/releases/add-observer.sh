@@ -46,6 +46,9 @@ ctl member update observer --peer-urls unix://observer:2380
 PID=$voter
 stop
 
+# A restarted voter has no entries before its last snapshot, and would have to send another one.
+last_snapshot() { basename "$(ls "$1"/member/snap/*.snap | tail -n 1)"; }
+[[ ! $(last_snapshot n1) > $(last_snapshot observer) ]] || { echo "the voter has a later snapshot: run this again" >&2; exit 1; }
 ls observer/member/observer-{setup,evidence,snapshots}
 tar -czSf "$HERE/observers/$1.tar.gz" --exclude='*.tmp' --exclude='member/lock*' n1 observer hash archived-hash
 rm -rf --one-file-system "$PWD"

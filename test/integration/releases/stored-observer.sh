@@ -33,5 +33,5 @@ hash=$(hash_of "$CLIENT_1")
 eventually '[ "$(restored_hash latest)" = "$hash" ]'
 PID=$observer
 stop
-if grep -E 'rebuil|applied snapshot|starting a new timeline|"level":"error"' observer.log; then exit 1; fi
+if grep -E 'rebuil|applied snapshot|starting a new timeline|"level":"error"' observer.log >&2; then exit 1; fi
 etcdx util check --data-dir observer

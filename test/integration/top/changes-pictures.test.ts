@@ -6,6 +6,8 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { bytesOf } from "../../../src/base/binary-string.ts";
 import { AuditIndex } from "../../../src/recovery/changes/audit-index.ts";
+import { ClusterHistory } from "../../../src/recovery/history/cluster-history.ts";
+import { RevisionTimes } from "../../../src/recovery/history/revision-times.ts";
 import type { Size } from "../../../src/top/row.ts";
 import { furtherScreens } from "../../../src/top/run.ts";
 import { Top } from "../../../src/top/top.ts";
@@ -21,31 +23,29 @@ const WRITES = writesOf(RECORDING, "archive")
   .filter(({ revision }) => revision <= 2042);
 const TIMES = new Map(WRITES.map(({ revision, timeMs }) => [revision, timeMs]));
 
-vi.mock("../../../src/top/changes/history-access.ts", () => ({
-  HistoryAccess: class {
-    readonly signal = new AbortController().signal;
-    readonly notes = [];
-    readonly progress = "";
-    readonly cluster = {
-      times: { of: async (revisions: number[]) => revisions.map((each) => TIMES.get(each)) },
-      history: {
-        watchLimit: async () => Infinity,
-        mayWatch: async () => true,
-        oldest: async () => 0,
-        read: async () => ({ current: WRITES.at(-1)?.revision }),
-        async *changes() {
-          yield WRITES.map(({ name, revision, before, after }) => ({
-            kv: after ?? { key: bytesOf(name), modRevision: revision },
-            previous: before,
-            isDeleted: after === undefined,
-          }));
-        },
-      },
-    };
-    sources = async () => ({ cluster: this.cluster });
-    [Symbol.dispose](): void {}
-  },
-}));
+/** A cluster whose history is the recording. */
+function mockHistory(): void {
+  const history = ClusterHistory.prototype;
+  const spies = [
+    vi
+      .spyOn(RevisionTimes.prototype, "of")
+      .mockImplementation(async (revisions) => revisions.map((each) => TIMES.get(each) ?? 0)),
+    vi.spyOn(history, "watchLimit").mockResolvedValue(Infinity),
+    vi.spyOn(history, "mayWatch").mockResolvedValue(true),
+    vi.spyOn(history, "oldest").mockResolvedValue(0),
+    vi.spyOn(history, "read").mockResolvedValue({ current: WRITES.at(-1)?.revision } as never),
+    vi.spyOn(history, "changes").mockImplementation(async function* () {
+      yield WRITES.map(({ name, revision, before, after }) => ({
+        kv: after ?? { key: bytesOf(name), modRevision: revision },
+        previous: before,
+        isDeleted: after === undefined,
+      })) as never;
+    }),
+  ];
+  onTestFinished(() => {
+    for (const spy of spies) spy.mockRestore();
+  });
+}
 
 async function readAudit(): Promise<AuditIndex> {
   const index = new AuditIndex();
@@ -65,6 +65,7 @@ async function readAudit(): Promise<AuditIndex> {
 }
 
 async function show(size: Size): Promise<TerminalScreen> {
+  mockHistory();
   vi.stubEnv("TZ", "UTC");
   vi.useFakeTimers({ toFake: ["Date"], now: WRITES.at(-1)?.timeMs ?? 0 });
   onTestFinished(() => void vi.useRealTimers().unstubAllEnvs());

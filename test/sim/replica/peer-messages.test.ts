@@ -140,9 +140,9 @@ const GARBAGE = Uint8Array.of(0xff, 0xff, 0xff);
 
 describe("a message is dropped, and told once,", () => {
   const self = new PlayedGroup().self;
-  const snapshot = (confState: object, index = 50) => ({
+  const snapshot = (confState: object, index = 50, term = 2) => ({
     data: EMPTY_BYTES,
-    metadata: { confState: { ...EMPTY_CONF_STATE, ...confState }, index, term: 2 },
+    metadata: { confState: { ...EMPTY_CONF_STATE, ...confState }, index, term },
   });
   const cases: [string, string, MessageType, Partial<Message>][] = [
     ["from nobody", "impossible-sender", T.MsgApp, { from: 0n }],
@@ -153,19 +153,24 @@ describe("a message is dropped, and told once,", () => {
     ["that answers from outside", "peer-not-found", T.MsgAppResp, { from: STRANGER, index: 1 }],
     ["without a term", "no-term", T.MsgApp, { term: 0 }],
     ["of a term without a next one", "counter-too-large", T.MsgVote, { term: 2 ** 53 - 1 }],
-    ["of an index without a next one", "counter-too-large", T.MsgApp, { index: 2 ** 53 - 1 }],
+    [
+      "of an index without a next one",
+      "counter-too-large",
+      T.MsgApp,
+      { index: 2 ** 53 - 1, logTerm: 2 },
+    ],
     ["that commits what the log lacks", "commit-beyond-log", T.MsgHeartbeat, { commit: 1000 }],
     [
       "with a gap",
       "malformed-entries",
       T.MsgApp,
-      { index: 3, entries: [entry(0, EMPTY_BYTES, 9, 2)] },
+      { index: 3, logTerm: 1, entries: [entry(0, EMPTY_BYTES, 9, 2)] },
     ],
     [
       "with an entry of a later term",
       "malformed-entries",
       T.MsgApp,
-      { index: 3, entries: [entry(0, EMPTY_BYTES, 4, 9)] },
+      { index: 3, logTerm: 1, entries: [entry(0, EMPTY_BYTES, 4, 9)] },
     ],
     ["with a snapshot of nothing", "malformed-snapshot", T.MsgSnap, {}],
     ["with a snapshot of nobody", "malformed-snapshot", T.MsgSnap, { snapshot: snapshot({}) }],
@@ -179,7 +184,7 @@ describe("a message is dropped, and told once,", () => {
       "with a snapshot at no position",
       "malformed-snapshot",
       T.MsgSnap,
-      { snapshot: snapshot({ voters: [self] }, 0) },
+      { snapshot: snapshot({ voters: [self] }, 0, 0) },
     ],
     ["with a garbled proposal", "malformed-request", T.MsgProp, { entries: [entry(0, GARBAGE)] }],
     [
