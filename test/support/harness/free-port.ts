@@ -17,6 +17,9 @@ const recent = new Set<number>();
 /** The last four digits of the ports of `freeSeries`, which `freePort` leaves alone. */
 const seriesFirst = 2000;
 const seriesLimit = 2760;
+const seriesPerShare = (seriesLimit - seriesFirst) / 2 / shares;
+/** A worker needs more series than it has, so it takes them in turn. */
+let nextSeries = randomInt(seriesPerShare);
 const SERIES_APART = 10_000;
 /** The fixed ports of etcd's robustness suite, which may run at the same time. */
 const isReserved = (port: number): boolean => port >= 20_000 && port < 20_200;
@@ -52,10 +55,7 @@ export async function freePort(): Promise<number> {
  */
 export async function freeSeries(): Promise<number> {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    const pair = share + shares * randomInt((seriesLimit - seriesFirst) / 2 / shares);
-    const end = seriesFirst + 2 * pair;
-    if (recent.has(end)) continue;
-    recent.add(end);
+    const end = seriesFirst + 2 * (share + shares * (nextSeries++ % seriesPerShare));
     const ports = [0, 1, 2, 3].map((at) => at * SERIES_APART + end);
     const free = await Promise.all(ports.flatMap((port) => [port, port + 1]).map(isFree));
     if (free.every(Boolean)) return end;
