@@ -290,11 +290,9 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
     await second.stop();
     rmSync(directory, { recursive: true });
     cpSync(join(copy, basename(directory)), directory, { recursive: true });
-    const third = await connected(
-      `--data-dir=${join(copy, basename(dataDir))}`,
-      ...archiving,
-      TO_BUCKET,
-    );
+    const rolledBack = [`--data-dir=${join(copy, basename(dataDir))}`, ...archiving, TO_BUCKET];
+    await expect(connected(...rolledBack)).rejects.toThrow("that directory is an older copy");
+    const third = await connected(...rolledBack, "--bootstrap-despite-backups");
     await vi.waitFor(() => expect(backups()).toHaveLength(2), PATIENCE);
     await third.etcd.put("k", "current");
     await third.stop();

@@ -86,8 +86,8 @@ test("our own store and a database from the same snapshot give the same output",
   const dir = tempDir();
   for (const format of ["go", "etcdx"]) {
     const words = ["snapshot", "restore", fixture("3.7.1"), "--data-dir", join(dir, format)];
-    // Only the format of etcd has this by default.
-    const flags = ["--format", format, "--mark-compacted"];
+    // By default, the revision follows from the clock, and only the format of etcd is marked.
+    const flags = ["--format", format, "--mark-compacted", "--bump-revision=1000"];
     expect((await runOwn(utilProgram, [...words, ...flags])).code).toBe(0);
   }
   // Contents and positions of free pages depend on the program that wrote the file.

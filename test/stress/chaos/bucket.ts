@@ -9,6 +9,8 @@ import { ServerProcess } from "../../support/harness/server-process.ts";
 import { Violation } from "./violation.ts";
 
 export const BUCKET_URL = "s3://bucket/etcd";
+/** Without it, a member does not serve an empty or old store beside later backups. */
+export const DESPITE_BACKUPS = "--bootstrap-despite-backups";
 const FAILURES: readonly BucketFault[] = ["throttle", "deny", "lose response"];
 const CATCH_UP_MS_MAX = 90_000;
 const OTHER_WRITES_MAX = 200;
@@ -50,7 +52,11 @@ export class Bucket {
 
   /** Another cluster writes the same revisions to the same prefix. */
   async share(forMs: number): Promise<void> {
-    const args = [...uploadFlags(join(this.#directory, "other-backups")), "--backup-keep=1"];
+    const args = [
+      ...uploadFlags(join(this.#directory, "other-backups")),
+      "--backup-keep=1",
+      DESPITE_BACKUPS,
+    ];
     const other = await ServerProcess.start(etcdxCommand(), { args, parentDir: this.#directory });
     const etcd = new Etcd(other.endpoint, { timeoutMs: CATCH_UP_MS_MAX });
     try {

@@ -9,7 +9,7 @@ import { Etcd } from "../../../src/library/client.ts";
 import type { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
-import { BUCKET_URL, uploadFlags } from "./bucket.ts";
+import { BUCKET_URL, DESPITE_BACKUPS, uploadFlags } from "./bucket.ts";
 import { PASSWORD } from "./members.ts";
 import { READABLE, restore, restoredKeys } from "./restores.ts";
 import { Violation } from "./violation.ts";
@@ -53,7 +53,7 @@ export class Forks {
         saved = this.#copy(current());
         return this.#live(current());
       },
-      "rolled back disk": () => this.#live(saved),
+      "rolled back disk": () => this.#live(saved, DESPITE_BACKUPS),
       restore: async () => {
         beforeRestore = current();
         await this.#live(await this.#restored());
