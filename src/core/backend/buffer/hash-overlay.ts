@@ -83,8 +83,10 @@ export class HashOverlay implements Overlay {
 
   orderSome(keysMax: number): number {
     const end = Math.min(this.#orderedCount + keysMax, this.#operations.length);
+    // V8 optimizes a long first loop while it runs, and would discard that code at any new work after it.
+    const left = this.#operations.length - end;
     while (this.#orderedCount < end) this.#ordered.add(this.#orderedCount++);
-    return this.#operations.length - this.#orderedCount;
+    return left;
   }
 
   cursors(from: Uint8Array, to?: Uint8Array): OverlayCursor[] {

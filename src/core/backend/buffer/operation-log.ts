@@ -187,20 +187,23 @@ function fits({ bytes, used }: Chunk, size: number): boolean {
 
 /** Reads chunks, or copies of them, without superseded operations. */
 export function visitOperations(chunks: readonly Uint8Array[], visit: OperationVisitor): void {
-  for (const { buffer, byteOffset, length } of chunks) {
-    const bytes = Buffer.from(buffer, byteOffset, length);
-    const words = new Uint32Array(buffer, byteOffset, length >> 2);
-    let offset = 0;
-    while (offset < bytes.length) {
-      const word = offset >> 2;
-      const flags = words[word] as number;
-      const valueStart = offset + HEADER_BYTES + (words[word + 1] as number);
-      const valueEnd = valueStart + (words[word + 2] as number);
-      if ((flags & SUPERSEDED) === 0) {
-        const isPut = (flags & OPERATION_PUT) !== 0;
-        visit(flags & TABLE_MASK, isPut, bytes, offset + HEADER_BYTES, valueStart, valueEnd);
-      }
-      offset = (valueEnd + 3) & ~3;
+  for (const chunk of chunks) visitChunk(chunk, visit);
+}
+
+/** As an inner loop, this would leave V8's optimized code at the end of each chunk. */
+function visitChunk({ buffer, byteOffset, length }: Uint8Array, visit: OperationVisitor): void {
+  const bytes = Buffer.from(buffer, byteOffset, length);
+  const words = new Uint32Array(buffer, byteOffset, length >> 2);
+  let offset = 0;
+  while (offset < bytes.length) {
+    const word = offset >> 2;
+    const flags = words[word] as number;
+    const valueStart = offset + HEADER_BYTES + (words[word + 1] as number);
+    const valueEnd = valueStart + (words[word + 2] as number);
+    if ((flags & SUPERSEDED) === 0) {
+      const isPut = (flags & OPERATION_PUT) !== 0;
+      visit(flags & TABLE_MASK, isPut, bytes, offset + HEADER_BYTES, valueStart, valueEnd);
     }
+    offset = (valueEnd + 3) & ~3;
   }
 }
