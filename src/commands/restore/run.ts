@@ -135,7 +135,7 @@ function nextSteps(call: Call, source: Source, count: number, revision: number):
     `  ${commandLine(call, source, `${revision}`)}`,
   ];
   return [
-    "Next, run this on each member that is not restored yet:",
+    "Next, run this on each member that is not restored yet, with its own configuration file:",
     `  ${commandLine(call, source, to)}`,
     ...(source.isOwn || call.values.changed("from") ? differing : []),
     `Then start all members, ${start} hashkv.`,

@@ -41,7 +41,7 @@ const LEASE_MEMORY_FACTOR = 12;
 /** What no check can see. */
 const unchecked = ({ goDatabase }: DataPaths): string =>
   `after the migration there is no ${goDatabase}, and this check sees neither the scripts and backup agents ` +
-  "that use it, nor the service's sandbox: read docs/migration.md from Hardened units on";
+  "that use it, nor the service's sandbox: see docs/reference/migration.md#hardened-units";
 
 export interface PreflightFinding {
   readonly level: "note" | "warning" | "problem";

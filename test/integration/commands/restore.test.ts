@@ -88,7 +88,9 @@ test("a separate WAL is exchanged too, and root keeps the owner", async () => {
 test("a configuration that omits members of the old data is refused", async () => {
   const config = { "data-dir": join(tempDir(), "data") };
   const { stdout } = await restoreWith({ ...config, "initial-cluster": THREE }, SNAPSHOT, "--yes");
-  expect(stdout).toMatch(/not restored yet:\n {2}etcdx restore --config-file \S+ \S+snapshot.db\n/);
+  expect(stdout).toMatch(
+    /not restored yet, .*:\n {2}etcdx restore --config-file \S+ \S+snapshot.db\n/,
+  );
   const { stderr } = await restoreWith(config, SNAPSHOT, "--yes");
   expect(stderr).toMatch(/omits [bc], [bc], .* set initial-cluster: \S*b=http:\/\/127.0.0.1:2/);
 });

@@ -2,7 +2,6 @@
 //
 // Shows the parts that one command may have made, and lets the user choose among them.
 
-import { counted } from "../../../base/counted.ts";
 import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { alignedRows, CHANGE_TITLES, partCells } from "../../../cli/keys/change-rows.ts";
 import type { Part } from "../../../recovery/changes/parts.ts";
@@ -69,8 +68,8 @@ export function uncertaintyText(
   const named = parts.filter(({ isNamed }) => isNamed);
   const more = parts.length - COMMANDS_MAX;
   return [
-    `etcd does not record whether one command has made these ${counted(parts.length, "part")}. ` +
-      "Choose on a terminal without --yes, or revert those that you mean:",
+    `these ${parts.length} sets of writes are close in time, and etcd does not record which of them one command has made. ` +
+      "To be asked, use a terminal and omit --yes. Otherwise run the command that you mean, with --yes:",
     ...parts
       .slice(0, COMMANDS_MAX)
       .map((part) => `  ${partCells(part).at(-1)}: ${commandOf([part])}`),
