@@ -43,6 +43,7 @@ export class Machine implements SimMachine {
   /** An additional delay of each sync, in milliseconds. */
   stallMs = 0;
   storeStallMs = 0;
+  cpuTimes = () => ({ ranMs: 0, waitedMs: 0 });
   stallEndMs = Number.POSITIVE_INFINITY;
   /** States received from leaders, by their last entry. */
   readonly received = new Map<number, MemoryDisk>();

@@ -7,3 +7,10 @@ export interface Clock {
   /** Milliseconds since the Unix epoch; may jump. */
   unixMs(): number;
 }
+
+/** What a thread has got from the scheduler since it began, in milliseconds. */
+export interface CpuTimes {
+  readonly ranMs: number;
+  /** It had work, but other threads had the CPUs, or its cgroup had used up its quota. */
+  readonly waitedMs: number;
+}

@@ -148,6 +148,7 @@ export interface OtherLogEffect {
 export interface StalledTransferEffect {
   readonly kind: "stalledTransfer";
   readonly to: bigint;
+  readonly waitsFor: "disk" | "cpu";
 }
 
 /** Writes that were lost with the leader of an earlier term were proposed again: only log it. */

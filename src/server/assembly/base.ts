@@ -118,6 +118,7 @@ export function buildBase(opened: Opened): MemberBase {
     engines,
     snapshotFiles: timedFiles(metrics, clock, snapshotFiles(disk, paths.snap, state.membership)),
     clock,
+    cpuTimes: opened.cpuTimes,
     timers,
     logger,
     observer: logCompactions(diskMetrics(metrics), engines.store, backend, logger),

@@ -2,6 +2,7 @@
 
 import type { Logger } from "../../base/contracts/logger.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
+import { threadCpuTimes } from "../../platform/cpu-times.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { osRandom } from "../../platform/os-random.ts";
 import { SHARED_INTERVAL_MS, withSharedIntervals } from "../../platform/shared-intervals.ts";
@@ -19,7 +20,7 @@ export function systemPlatform({ unsafeNoFsync, heartbeatIntervalMs }: ServerCon
   // Raft would miss a tick of another length whenever the shared wake-up came early.
   const canShare = heartbeatIntervalMs === SHARED_INTERVAL_MS;
   const timers = canShare ? withSharedIntervals(systemTimers, systemClock) : systemTimers;
-  return { disk, clock: systemClock, timers, random: osRandom };
+  return { disk, clock: systemClock, cpuTimes: threadCpuTimes, timers, random: osRandom };
 }
 
 /** A running member. */

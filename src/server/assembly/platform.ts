@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Clock } from "../../base/contracts/clock.ts";
+import type { Clock, CpuTimes } from "../../base/contracts/clock.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Random } from "../../base/contracts/random.ts";
 import type { Timers } from "../../base/contracts/timers.ts";
@@ -11,6 +11,8 @@ import type { Load } from "../jobs/index.ts";
 export interface Platform {
   readonly disk: Disk;
   readonly clock: Clock;
+  /** Of the thread that calls it. */
+  readonly cpuTimes: () => CpuTimes;
   readonly timers: Timers;
   readonly random: Random;
   /** Told when the load changes. Only the owner of the process may tune V8 for it. */

@@ -6,7 +6,11 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
 import { decodeRequest } from "../../core/apply/index.ts";
 import { type BasicStatus, messageTypeName, NONE } from "../../core/raft/index.ts";
-import type { RefusedMessageEffect, SlowApplyEffect } from "../../core/replica/index.ts";
+import type {
+  RefusedMessageEffect,
+  SlowApplyEffect,
+  StalledTransferEffect,
+} from "../../core/replica/index.ts";
 import { describeEntry } from "./describe-request.ts";
 
 const CALLER = "replica/loop.ts";
@@ -52,10 +56,15 @@ export function logRefusedMessage(logger: Logger, effect: RefusedMessageEffect):
   });
 }
 
-export function logStalledTransfer(logger: Logger, from: bigint, to: bigint): void {
+export function logStalledTransfer(
+  logger: Logger,
+  from: bigint,
+  { to, waitsFor }: StalledTransferEffect,
+): void {
   logger.log("warn", CALLER, "transferring leadership because this member is stalled", {
     "local-member-id": from.toString(16),
     "transferee-member-id": to.toString(16),
+    "waits-for": waitsFor,
   });
 }
 

@@ -110,7 +110,7 @@ test("a leader's heartbeat is late after a pause, but not because its timer drif
     dependencies as unknown as LoopDependencies,
     { tickMs: 100 } as LoopOptions,
   );
-  loop.start({ diskWaits: () => undefined } as unknown as LoopCallbacks);
+  loop.start({ waits: () => undefined } as unknown as LoopCallbacks);
   const fire = (afterMs: number): void => {
     time.nowMs += afterMs;
     time.onTimer();

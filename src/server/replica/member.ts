@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Attributes } from "../../api/gen/membershippb.ts";
-import type { Clock } from "../../base/contracts/clock.ts";
+import type { Clock, CpuTimes } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { pause, settlesWithin, type Timers } from "../../base/contracts/timers.ts";
 import { durationText } from "../../base/duration-text.ts";
@@ -17,7 +17,12 @@ import {
 import type { ClusterMembership } from "../../core/membership/index.ts";
 import { EntryType, type MemoryStorage, type Snapshot } from "../../core/raft/index.ts";
 import type { LostEntriesEffect } from "../../core/replica/index.ts";
-import { type AppendEffect, REDIRECT_REASONS, WAL_BATCH_BYTES } from "../../core/replica/index.ts";
+import {
+  type AppendEffect,
+  CpuWait,
+  REDIRECT_REASONS,
+  WAL_BATCH_BYTES,
+} from "../../core/replica/index.ts";
 import type { Wal } from "../../core/wal/index.ts";
 import type { BackendTuning } from "../config/index.ts";
 import type { BackendQuota } from "./backend-quota.ts";
@@ -85,6 +90,7 @@ export interface MemberDependencies {
   /** Writes a `.snap` file, and deletes received databases of older ones. */
   readonly snapshotFiles: Pick<SnapshotDependencies, "membership" | "saveFile" | "release">;
   readonly clock: Clock;
+  readonly cpuTimes: () => CpuTimes;
   readonly timers: Timers;
   readonly logger: Logger;
   readonly observer: DiskObserver;
@@ -97,7 +103,7 @@ export interface MemberDependencies {
 
 /** The receivers of a member's events. */
 export interface MemberCallbacks
-  extends Omit<LoopCallbacks, "log" | "diskWaits" | "whenCompacted" | "overQuota" | "lostEntries"> {
+  extends Omit<LoopCallbacks, "log" | "waits" | "whenCompacted" | "overQuota" | "lostEntries"> {
   /** Called before the member fails, for this reason and for good. */
   lostEntries(reason: string): void;
   /** The state was replaced by one from a leader. */
@@ -289,9 +295,14 @@ export class Member {
   /** Starts working. */
   start({ turned, restored, lostEntries, ...callbacks }: MemberCallbacks): void {
     this.#restored = restored;
+    const cpu = new CpuWait();
     this.loop.start({
       log: this.#log,
-      diskWaits: () => ({ wal: this.#log.waitsForMs, store: this.#store.measureWait() }),
+      waits: () => ({
+        wal: this.#log.waitsForMs,
+        store: this.#store.measureWait(),
+        cpu: cpu.measure(this.#dependencies.cpuTimes()),
+      }),
       ...callbacks,
       turned: () => {
         this.#store.check();

@@ -5,6 +5,7 @@
 
 import type { Disk } from "../../../src/base/contracts/disk.ts";
 import { runServer } from "../../../src/commands/server/run.ts";
+import { threadCpuTimes } from "../../../src/platform/cpu-times.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { osRandom } from "../../../src/platform/os-random.ts";
 import { systemClock } from "../../../src/platform/system-clock.ts";
@@ -30,7 +31,13 @@ function faultyDisk(): Disk {
 }
 
 const disk = faultyDisk();
-const outside = { disk, clock: systemClock, timers: systemTimers, random: osRandom };
+const outside = {
+  disk,
+  clock: systemClock,
+  timers: systemTimers,
+  cpuTimes: threadCpuTimes,
+  random: osRandom,
+};
 const { env: environment, stdout, stderr } = process;
 const exit = await runServer(
   words,

@@ -9,6 +9,7 @@ import { LeaseService, MaintenanceService } from "../../../src/api/gen/etcdserve
 import type { Clock } from "../../../src/base/contracts/clock.ts";
 import { silentLogger } from "../../../src/base/contracts/logger.ts";
 import { CHECKPOINT_INTERVAL_MS } from "../../../src/core/lease/checkpoint.ts";
+import { threadCpuTimes } from "../../../src/platform/cpu-times.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { osRandom } from "../../../src/platform/os-random.ts";
 import { systemClock } from "../../../src/platform/system-clock.ts";
@@ -58,7 +59,13 @@ interface Running {
 async function start(dataDir: string, gates: string): Promise<Running> {
   const clock = new JumpingClock();
   const config = await configFor(dataDir, gates);
-  const outside = { disk: new NodeDisk(), clock, timers: systemTimers, random: osRandom };
+  const outside = {
+    disk: new NodeDisk(),
+    clock,
+    timers: systemTimers,
+    cpuTimes: threadCpuTimes,
+    random: osRandom,
+  };
   const etcd = await startEtcd(config, silentLogger, outside);
   const client = new GrpcClient(new URL(etcd.clientUrls[0] ?? "").host);
   onTestFinished(async () => {

@@ -3,6 +3,7 @@
 // The server with log segments of a few kilobytes: `small-log-server.ts bytes flag…`.
 
 import { runServer } from "../../../src/commands/server/run.ts";
+import { threadCpuTimes } from "../../../src/platform/cpu-times.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { osRandom } from "../../../src/platform/os-random.ts";
 import { systemClock } from "../../../src/platform/system-clock.ts";
@@ -15,6 +16,7 @@ const outside = {
   disk: new NodeDisk(),
   clock: systemClock,
   timers: systemTimers,
+  cpuTimes: threadCpuTimes,
   random: osRandom,
   wal,
 };

@@ -330,6 +330,44 @@ test.each([0, 1])("a leader that shuts down passes over stalled follower %i", (a
   }),
 );
 
+/** From now on, the machine reports that it is always busy, and gets this share of a CPU. */
+function starve({ world }: Cluster, machine: Machine, share: number): void {
+  const beganMs = world.schedule.nowMs;
+  machine.cpuTimes = () => {
+    const ms = world.schedule.nowMs - beganMs;
+    return { ranMs: share * ms, waitedMs: (1 - share) * ms };
+  };
+}
+
+test("a starved leader hands over once, and stays healthy", () =>
+  story(3, async (cluster) => {
+    const starved = await cluster.leader();
+    const term = termOf(starved) ?? 0;
+    let handOvers = 0;
+    starved.member?.loop.onStarvedHandOver(() => handOvers++);
+    starve(cluster, starved, 0.01);
+    await cluster.run(1500);
+    expect(await cluster.leader()).not.toBe(starved);
+    await cluster.run(HUNG_MS);
+    expect([termOf(starved), starved.member?.replica.isUnhealthy]).toEqual([term + 1, false]);
+    expect(handOvers).toBe(1);
+  }));
+
+test.each([
+  ["all members are starved alike", 0.01, 0.01],
+  ["the others are only a little better off", 0.03, 0.05],
+  ["it has a tenth of a CPU", 0.1, 1],
+])("a leader stays if %s", (_, own, others) =>
+  story(3, async (cluster) => {
+    const leader = await cluster.leader();
+    const term = termOf(leader);
+    for (const each of cluster.world.machines)
+      starve(cluster, each, each === leader ? own : others);
+    await cluster.run(HUNG_MS);
+    expect(termOf(leader)).toBe(term);
+  }),
+);
+
 test("a long entry is no stall", () =>
   story(3, async (cluster) => {
     await cluster.puts(pairs(200));

@@ -11,7 +11,7 @@ import { MvccStore } from "../../../core/mvcc/index.ts";
 import type { StreamCall, StreamListener } from "../../h2/index.ts";
 import type { ProposalWaiter, ReadWaiter, ReplicaHandle } from "../../replica/index.ts";
 import { openAccess } from "../testing/open-access.ts";
-import { LeaseKeepAliveService } from "./lease-keep-alive.ts";
+import { LeaseKeepAliveService, RETURNS_MAX } from "./lease-keep-alive.ts";
 import { LeaseRenewals } from "./lease-renewals.ts";
 
 /** A stream that records its calls. */
@@ -30,8 +30,9 @@ class FakeCall {
   isFull = false;
   ended = false;
 
-  constructor(wantsLeader: boolean) {
+  constructor(wantsLeader: boolean, isGo = false) {
     const values = new Map(wantsLeader ? [["hasleader", "true"]] : []);
+    if (isGo) values.set("user-agent", "grpc-go/1.75.0").set("client-api-version", "3.7");
     this.metadata = {
       get: (name: string) => values.get(name),
     } as unknown as StreamCall["metadata"];
@@ -249,4 +250,18 @@ test("bytes that are no request end the stream; so does the end of the member", 
   expect(bench.call.outcome).toBe("14 etcdserver: server stopped");
   bench.open();
   expect(bench.call.outcome).toBe("14 etcdserver: server stopped");
+});
+
+test("only streams of the Go client are sent away, and one that keeps returning stays", () => {
+  const { service, call: other } = new Bench();
+  const opened = (): FakeCall => {
+    const call = new FakeCall(false, true);
+    service.keepAlive(call);
+    return call;
+  };
+  const first = opened();
+  service.sendGoClientsAway();
+  expect([first.outcome, other.outcome]).toEqual([expect.stringMatching(/^14 .*CPU time/), "open"]);
+  for (let count = 0; count < RETURNS_MAX; count++) expect(opened().outcome).toBe(first.outcome);
+  expect(opened().outcome).toBe("open");
 });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "../../../api/gen/etcdserverpb.ts";
-import { type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
+import { GrpcCode, type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import type { Logger } from "../../../base/contracts/logger.ts";
 import type { StreamCall, StreamListener } from "../../h2/index.ts";
 import type { ReplicaHandle } from "../../replica/index.ts";
@@ -9,12 +9,19 @@ import type { Access } from "../auth/access.ts";
 import { failing } from "../failed-work.ts";
 import { wantsLeader } from "../gate.ts";
 import { malformedMessage } from "../malformed.ts";
+import { isGoClient } from "../redirect/go-client.ts";
 import { responseHeader } from "../response-header.ts";
 import { answersForLeases, type LeaderLeases } from "./leader-leases.ts";
 import { type LeaseRenewals, NOT_PRIMARY } from "./lease-renewals.ts";
 
 /** Concurrent renewals of one stream; further ones stay unread until some are answered. */
 const RENEWALS_IN_FLIGHT_MAX = 256;
+/** A stream that was sent away can return by chance. After so many returns, its client may have no other member. */
+export const RETURNS_MAX = 2;
+const STARVED: RpcError = {
+  code: GrpcCode.unavailable,
+  message: "etcdx: this member gets too little CPU time to renew leases in time",
+};
 
 export interface KeepAliveOptions {
   readonly replica: ReplicaHandle;
@@ -31,6 +38,8 @@ export interface KeepAliveOptions {
 export class LeaseKeepAliveService {
   readonly #options: KeepAliveOptions;
   readonly #sessions = new Set<KeepAliveSession>();
+  /** For each connection whose streams were last sent away: how many more of them will be. */
+  #returnsLeft = new Map<string, number>();
   #stopped = false;
 
   constructor(options: KeepAliveOptions) {
@@ -46,8 +55,23 @@ export class LeaseKeepAliveService {
     });
     this.#sessions.add(session);
     if (this.#stopped) session.fail(rpcErrors.stopped);
+    const returnsLeft = this.#returnsLeft.get(call.peerAddress) ?? 0;
+    if (returnsLeft > 0) {
+      this.#returnsLeft.set(call.peerAddress, returnsLeft - 1);
+      session.fail(STARVED);
+    }
     return session;
   };
+
+  /**
+   * Another member has taken over, since this one is starved. etcd's Go client keeps its stream however
+   * late the responses are, but opens the next one at another endpoint, and tells its caller nothing.
+   */
+  sendGoClientsAway(): void {
+    const sessions = [...this.#sessions].filter(({ call }) => isGoClient(call));
+    this.#returnsLeft = new Map(sessions.map(({ call }) => [call.peerAddress, RETURNS_MAX]));
+    for (const session of sessions) session.fail(STARVED);
+  }
 
   /** The member lost its leader: streams that require one end, others stay. */
   onLeaderLost(): void {
