@@ -51,6 +51,7 @@ interface Source {
 const FAULTS = [
   ["The leader's WAL disk stalls: failed requests", "stalled-wal-leader", "failed, %"],
 ] as const;
+export const HEADLINE_FAULTS: readonly string[] = FAULTS.map(([, row]) => row);
 /** The title, the row of the steady state, and the unit: for the lightest load, and for the heaviest. */
 const STEADY = [
   [

@@ -20,7 +20,7 @@ import {
   olderCommands,
   type ServerCommand,
 } from "../test/support/harness/server-command.ts";
-import { writeRoutine } from "./kubernetes-writes.ts";
+import { deleteDeployment, writeAuditLog, writeRoutine } from "./kubernetes-writes.ts";
 import type { Options } from "./options.ts";
 import { type Cells, table, VERSION_AND_MACHINE } from "./pages.ts";
 import { runProgram } from "./run-program.ts";
@@ -175,8 +175,20 @@ async function changesTable(options: Options): Promise<string> {
   await awaitArchive(backups, 1, options.signal);
 
   const puts = Math.ceil((options.keys * HOUR_FACTOR) / COMPACTIONS_PER_HOUR);
+  const deleted = await deleteDeployment(client);
+  const auditLog = join(directory, "audit.log");
+  const list = `changes --since ${deleted.revision - 1}`;
+  /** Each command, and a text that its output must have. */
+  const commands = {
+    changes: [list, "deleted Deployment web"],
+    "changes KIND/NAME": [`${list} deployment/web`, "deleted Deployment web"],
+    "changes --audit-log": [`${list} --audit-log ${auditLog}`, "oncall"],
+    "changes ID --before": [`changes ${deleted.revision} --before`, "replicas: 3"],
+    undo: [`undo --revisions ${deleted.revision} --dry-run`, "restore Deployment"],
+  } as const;
   const rows: Cells[] = [];
-  const measure = async (period: string, line: string, wanted: string): Promise<void> => {
+  const measure = async (row: keyof typeof commands, period: string): Promise<void> => {
+    const [line, wanted] = commands[row];
     await using file = await open(join(directory, "output"), "w");
     const running = runProgram(
       etcdx(`${line} --from ${backups} --endpoints=${endpoint}`),
@@ -188,25 +200,22 @@ async function changesTable(options: Options): Promise<string> {
     const output = await readFile(join(directory, "output"), "utf8");
     if (!output.includes(wanted)) throw new Error(`${line} has not printed ${wanted}: ${output}`);
     const figures = [(millis / 1000).toFixed(1), count(residentMegabytes), count(slowestMs)];
-    rows.push([`\`${line.split(" ")[0]}\``, period, ...figures]);
+    rows.push([`\`${row}\``, period, ...figures]);
   };
-  await client.call(KVService.put, { key: "/app/deleted", value: "v" });
-  const { header } = await client.call(KVService.deleteRange, { key: "/app/deleted" });
-  const list = `changes --since ${(header?.revision ?? 0) - 1}`;
+  const measureAll = async (period: string, writes: number): Promise<void> => {
+    await writeAuditLog(auditLog, deleted.request, writes);
+    for (const row of Object.keys(commands)) await measure(row as keyof typeof commands, period);
+  };
   for (let [period, revision] = [1, 1]; period <= 24 * COMPACTIONS_PER_HOUR; period++) {
     const request = { revision };
     revision = await writeRoutine(client, period * puts, puts);
     await awaitArchive(backups, revision, options.signal);
     if (request.revision > 1) await client.call(KVService.compact, request);
-    if (period !== COMPACTIONS_PER_HOUR) continue;
-    await measure("an hour", list, "deleted /app/deleted");
-    await measure(
-      "an hour",
-      `undo --revisions ${header?.revision} --dry-run`,
-      "restore /app/deleted",
-    );
+    if (period === 1) await measureAll("five minutes", puts);
+    if (period === COMPACTIONS_PER_HOUR) await measureAll("an hour", period * puts);
   }
-  await measure("a day", list, "deleted /app/deleted");
+  await measure("changes", "a day");
+  await measure("changes KIND/NAME", "a day");
   const conditions = `The archive of \`etcdx backup\`, with a base of ${count((base.keys * base.valueBytes) / 1e6)} MB and ${count(puts * COMPACTIONS_PER_HOUR)} routine writes of a control plane in each hour`;
   return `${conditions}; one run with ${VERSION_AND_MACHINE}.\n\n${table(["", "period", "seconds", "peak resident memory, MB", "slowest put, ms"], rows)}`;
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { writeFile } from "node:fs/promises";
 import { KVService } from "../src/api/gen/etcdserverpb.ts";
 import type { Client } from "../src/client/index.ts";
-import { message } from "../src/kubernetes/testing/sample-objects.ts";
+import { deployment, message } from "../src/kubernetes/testing/sample-objects.ts";
 
 const WRITERS = 64;
 const [NODES, PODS] = [500, 5000];
@@ -71,4 +72,42 @@ export async function writeRoutine(client: Client, first: number, count: number)
   };
   await Promise.all(Array.from({ length: WRITERS }, writer));
   return revision;
+}
+
+/** Creates a Deployment and deletes it. Returns the revision of the delete, and its line of an audit log. */
+export async function deleteDeployment(client: Client) {
+  const key = "/registry/deployments/shop/web";
+  const value = deployment({ uid: "web", generation: 1, fields: { replicas: 3, image: 1 } });
+  await client.call(KVService.put, { key, value });
+  const received = new Date();
+  const { header } = await client.call(KVService.deleteRange, { key });
+  const objectRef = { apiGroup: "apps", resource: "deployments", namespace: "shop", name: "web" };
+  return {
+    revision: header?.revision ?? 0,
+    request: auditLine("oncall", "delete", objectRef, received),
+  };
+}
+
+function auditLine(username: string, verb: string, objectRef: object, received: Date): string {
+  const times = { requestReceivedTimestamp: received, stageTimestamp: new Date() };
+  const response = { stage: "ResponseComplete", responseStatus: { code: 200 }, ...times };
+  return `${JSON.stringify({ verb, user: { username }, userAgent: "kubectl/v1.34.0", objectRef, ...response })}\n`;
+}
+
+/** Writes the log of an API server that has served one request, and then so many renewals of leases. */
+export function writeAuditLog(path: string, request: string, renewals: number): Promise<void> {
+  const lease = {
+    apiGroup: "coordination.k8s.io",
+    resource: "leases",
+    namespace: "kube-node-lease",
+  };
+  const lines = Array.from({ length: renewals }, (_, at) =>
+    auditLine(
+      `system:node:n${at % NODES}`,
+      "update",
+      { ...lease, name: `n${at % NODES}` },
+      new Date(),
+    ),
+  );
+  return writeFile(path, request + lines.join(""));
 }

@@ -5,6 +5,7 @@ import { backupSeconds, listBackup, runBackup } from "./backup.ts";
 import { buildsSeconds, listBuilds, runBuilds } from "./builds.ts";
 import { requireGoLoad } from "./cluster/go-load.ts";
 import { listWorkloadRows, runWorkloads, workloadSeconds } from "./cluster/main.ts";
+import { listCompiler, runCompiler } from "./compiler.ts";
 import { curveSeconds, listCurve, runCurve } from "./curve.ts";
 import { curveChart } from "./curve-chart.ts";
 import { daySeconds, listDay, runDay } from "./day/main.ts";
@@ -53,6 +54,7 @@ const PARTS: Record<Options["parts"][number], Part> = {
   history: { list: listHistory, run: runHistory, seconds: historySeconds },
   builds: { list: listBuilds, run: runBuilds, seconds: (_, it) => buildsSeconds(it) },
   large: { list: listLarge, run: runLarge, seconds: (_, it) => largeSeconds(it) },
+  compiler: { list: listCompiler, run: runCompiler },
   faults: { list: listFaults, run: compareFaults },
   pairs: { list: listPairs, run: comparePairs },
 };

@@ -21,6 +21,7 @@ Without PART, the first three run.
   history        what the commands that read history cost etcd, and how fast they read an archive
   builds         a little of the first two, against itself and the builds of --against
   large          the whole life of a large store, from its load to its restore
+  compiler       fails if V8 discards the code of a function again and again under a workload
   faults         what clients see under one fault at a time; needs root
   pairs          where clients fare worse under a seed's one or two overlapping faults; needs root
 
@@ -46,7 +47,7 @@ Without PART, the first three run.
   --sizes a,b    large: gigabytes of values; the disk needs three times as much (2,8,32)
   --scale N      large: values are N times as large, and the keys fewer; up to 100 (1)
   --seed N       workloads: seed of keys and values; pairs: the first seed (1)
-  --parallel N   faults: clusters that run concurrently (one for two CPUs); pairs: seeds (1); steady: starts (1)
+  --parallel N   faults: clusters that run concurrently (1); pairs: seeds (1); steady: starts (1)
   --warm N       faults: puts of each client before the fault; published rows name another number (800)
   --dir D        where the data directories go (the temporary directory)
   --update-docs  writes the results into the manual; with faults and scenarios, --only replaces single rows
@@ -65,6 +66,7 @@ const PARTS = [
   "history",
   "builds",
   "large",
+  "compiler",
   "faults",
   "pairs",
 ] as const;
@@ -90,6 +92,7 @@ const FIXED_IN_DOCS = [
   "seconds",
   "smoke",
   "shipped",
+  "parallel",
 ] as const;
 /** The parts that may publish with such an option nevertheless. */
 const FREE_IN_DOCS: Readonly<Record<string, readonly (string | undefined)[]>> = {
@@ -187,7 +190,7 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   }
   const changed = FIXED_IN_DOCS.find((flag) => values[flag] && !FREE_IN_DOCS[flag]?.includes(part));
   if (values["update-docs"] && changed) throw new Error(`--update-docs excludes --${changed}`);
-  if (values["update-docs"] && part === "pairs") {
+  if (values["update-docs"] && (part === "pairs" || part === "compiler")) {
     throw new Error(`the results of "${part}" are not in the manual, so it has no --update-docs`);
   }
   if (values["update-docs"] && (part === "steady" || part === "builds")) {

@@ -5,7 +5,7 @@ import type { ServerCommand } from "../../test/support/harness/server-command.ts
 import type { LineProcess } from "../line-process.ts";
 import { newDirectory } from "../starts.ts";
 import { type Order, type Round, startGoLoad } from "./go-load.ts";
-import { connectionFlags, issueCertificate } from "./security.ts";
+import { connectionFlags, enableAuthentication, issueCertificate, ROOT } from "./security.ts";
 
 const QUOTA_BYTES = 8 * 1024 ** 3;
 const LOG_CHARACTERS_SHOWN = 2000;
@@ -17,6 +17,8 @@ export interface ClusterPlan {
   readonly parentDir: string;
   /** Mutual TLS, for clients and between members. */
   readonly isSecure: boolean;
+  /** Authentication is enabled, and the load generator logs in. */
+  readonly hasUsers?: boolean;
   /** Creates the members' data below `directory` before they start. */
   readonly prepare?: (members: readonly ClusterMember[], directory: string) => Promise<void>;
 }
@@ -50,7 +52,9 @@ export class LoadedCluster {
       ...(security && { security }),
     });
     cleanup.defer(() => cluster.dispose());
+    if (plan.hasUsers) await enableAuthentication(cluster);
     const flags = [
+      ...(plan.hasUsers ? [`-user=${ROOT.name}:${ROOT.password}`] : []),
       ...connectionFlags(cluster, security),
       `-pids=${cluster.processes.map(({ pid }) => pid).join()}`,
       ...[`-keys=${plan.keys}`, `-seed=${plan.seed}`],

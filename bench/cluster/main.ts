@@ -21,7 +21,7 @@ import { allEnded, repeatStarts, STARTS } from "../starts.ts";
 import { median, sum } from "../statistics.ts";
 import { listWorkloads, type Round, type Workload } from "./go-load.ts";
 import { LoadedCluster } from "./loaded-cluster.ts";
-import { alternate, ROUNDS } from "./rounds.ts";
+import { alternate, FIRST_MINUTE, ROUNDS, warmUp } from "./rounds.ts";
 
 /**
  * These measure the store, and would take too long with replication. Each runs on one member, and
@@ -32,14 +32,23 @@ const STORE_ROWS: Readonly<Record<string, number>> = {
   "put-index-flush": 11,
   "delete-prefix": 4,
   "list-deleted": 4,
+  "list-after-delete": 6,
   queue: 4,
   "lock-prefix": 4,
 };
 const PUBLISHED = [
   ...["get", "list-10000", "list-old-revision", "count", "watch-fanout", "put", "put-one-caller"],
-  ...["list-keys-only", "txn-batch", "txn-update", "lease-renew", ...Object.keys(STORE_ROWS)],
+  FIRST_MINUTE,
+  ...[
+    "list-pages",
+    "list-keys-only",
+    "txn-batch",
+    "txn-update",
+    "lease-renew",
+    ...Object.keys(STORE_ROWS),
+  ],
 ];
-const SETUP_SECONDS_PER_MEMBER = 3;
+const SETUP_SECONDS_PER_MEMBER = 8;
 /** Waiting for background work, and verification. */
 const SECONDS_BETWEEN_ROUNDS = 0.05;
 
@@ -89,12 +98,18 @@ export function compareWorkloads(names: readonly string[], options: Options): Pr
       const clusters = await allEnded(
         servers.map(({ command }) => LoadedCluster.start(command, plan, cleanup)),
       );
-      for (const workload of workloads) {
+      const measure = async (workload: Workload): Promise<void> => {
         const results = await alternate(clusters, workload, start, options);
         for (const [at, { command, figures }] of servers.entries()) {
           if (results[at]) figures.push(...figuresOf(workload.name, results[at], isEtcdx(command)));
         }
-      }
+      };
+      const { cold = [], warm = [] } = Object.groupBy(workloads, ({ name }) =>
+        name === FIRST_MINUTE ? "cold" : "warm",
+      );
+      for (const workload of cold) await measure(workload);
+      if (warm.length > 0) await warmUp(clusters, options);
+      for (const workload of warm) await measure(workload);
       await allEnded(clusters.map((cluster) => cluster.verify()));
     }
     return servers.map(({ figures }) => figures);
@@ -109,34 +124,49 @@ export function workloadSeconds(names: readonly string[], options: Options): num
   return starts * commands.length * (setup + rows);
 }
 
-/** A table of the workloads that have this measure. */
-export function measureTable(comparison: Comparison, names: readonly string[], measure: string) {
+/** A table of the workloads that have the first measure. The others follow in further columns. */
+export function measureTable(
+  comparison: Comparison,
+  names: readonly string[],
+  ...measures: readonly [string, ...string[]]
+) {
   const measured = rowNames(comparison);
-  const shown = names.filter((name) => measured.includes(workloadRow(name, measure)));
-  const keys = shown.map((name) => workloadRow(name, measure));
-  const rows: Cells[] = shown.map((name, at) => [name, ...cellsOf(comparison, keys[at] ?? "")]);
-  const medians = ratioPairs(comparison).map(([own, other]) =>
+  const shown = names.filter((name) => measured.includes(workloadRow(name, measures[0])));
+  const rows: Cells[] = shown.map((name) => [
+    name,
+    ...measures.flatMap((measure) => cellsOf(comparison, workloadRow(name, measure))),
+  ]);
+  const warm = shown.filter((name) => name !== FIRST_MINUTE);
+  const medians = measures.flatMap((measure) => medianCells(comparison, warm, measure));
+  if (warm.length > 2 && medians.some((cell) => cell !== "")) rows.push([MEDIAN_ROW, ...medians]);
+  const further = measures.slice(1).flatMap((measure) => {
+    const [, own, ...others] = headOf(comparison);
+    return [`${measure}: ${own}`, ...others];
+  });
+  return table([...headOf(comparison, measures[0]), ...further], rows);
+}
+
+function medianCells(comparison: Comparison, names: readonly string[], measure: string): Cells {
+  const keys = names.map((name) => workloadRow(name, measure));
+  const ratios = ratioPairs(comparison).map(([own, other]) =>
     ratioCell(
       comparison.starts.map((start) =>
         median(keys.map((key) => valueIn(start, own, key) / valueIn(start, other, key))),
       ),
     ),
   );
-  if (shown.length > 2 && medians.some((cell) => cell !== "")) {
-    rows.push([MEDIAN_ROW, ...comparison.names.map(() => ""), ...medians]);
-  }
-  return table(headOf(comparison, measure), rows);
+  return [...comparison.names.map(() => ""), ...ratios];
 }
 
 function sectionOf(comparison: Comparison, names: readonly string[], options: Options): string {
   const { commands, members, keys, only } = options;
   const isBuild = commands.map(isEtcdx);
   const builds = among(comparison, (at) => at === 0 || isBuild[at] === true);
-  const tables = Object.values(MEASURES).map((measure) =>
-    measure === MEASURES.mainThread
-      ? measureTable(builds, only === undefined ? ["get", "put"] : names, measure)
-      : measureTable(comparison, names, measure),
-  );
+  const tables = [
+    measureTable(comparison, names, MEASURES.throughput, MEASURES.cpu),
+    measureTable(builds, only === undefined ? ["get", "put"] : names, MEASURES.mainThread),
+    measureTable(comparison, names, MEASURES.p99),
+  ];
   const size = members === 1 ? "One member" : `${members} members (one for the store's workloads)`;
   const conditions = `${size} with ${keys.toLocaleString("en-US")} keys`;
   // Under saturation, the p99 mostly follows from the throughput.

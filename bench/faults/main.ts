@@ -2,12 +2,11 @@
 // `npm run bench -- faults`. See bench/method.md.
 
 import { appendFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
-import { updateHeadline } from "../headline.ts";
+import { HEADLINE_FAULTS, updateHeadline } from "../headline.ts";
 import { type Options, OUT_DIR } from "../options.ts";
-import { replacePart, table, updatePage, VERSION_AND_MACHINE } from "../pages.ts";
+import { readPage, replacePart, table, updatePage, VERSION_AND_MACHINE } from "../pages.ts";
 import { isEtcdx, shipped, withFlags } from "../servers.ts";
 import { balancedOrder } from "../statistics.ts";
 import { CASES, FAULTS, type FaultCase } from "./cases.ts";
@@ -21,13 +20,14 @@ import {
 import { medianOutcome } from "./median-outcome.ts";
 import { repeatUnsettled } from "./repeat.ts";
 import type { Outcome } from "./report.ts";
+import { worseRows } from "./summary.ts";
 import { hasNamespaces, runTogether, type Trial } from "./together.ts";
 
 const [PAGE, METHOD] = ["bench/fault-comparison.md", "bench/method.md"];
 const REDIRECT = "--redirect-clients";
 const EARLY_APPLY = "--early-apply";
-/** With fewer, two clusters of etcdx saturate the CPUs, and the rows measure that. */
-const CPUS_PER_CLUSTER = 2;
+/** A published row has so many runs if the README shows it, or if its first run is worse than etcd's. */
+const PROMINENT_RUNS = 3;
 
 /** They turn off the defaults whose gain a row measures. */
 const WITHOUT = { [REDIRECT]: "false", [EARLY_APPLY]: "false" };
@@ -69,20 +69,16 @@ export function schedule(cases: readonly FaultCase[], options: Options): RowTria
     fault.runsAlone || load === "kubernetes" ? "alone" : "shared",
   );
   const trials = (rows: readonly FaultCase[]) => rows.flatMap((row) => trialsOf(row, options));
-  const size = options.parallel ?? Math.ceil(availableParallelism() / CPUS_PER_CLUSTER);
+  const size = options.parallel ?? 1;
   const groups: RowTrial[][] = [];
   for (const rest = trials(shared); rest.length > 0;) groups.push(rest.splice(0, size));
   return [...groups, ...trials(alone).map((trial) => [trial])];
 }
 
-function publishRows(
-  results: Results,
-  { commands, warmPuts, starts = 1, parallel = 1 }: Options,
-): void {
+function publishRows(results: Results, { commands, warmPuts, starts = 1 }: Options): void {
   const warmUp = warmPuts === undefined ? "" : `, a warm-up of ${warmPuts} puts`;
   const runs = starts > 1 ? `medians of ${starts} runs` : "single runs";
-  const together = parallel > 1 ? `, ${parallel} clusters at once` : "";
-  const run = `${VERSION_AND_MACHINE}, beside ${commands[1]?.name}; ${runs}${warmUp}${together}`;
+  const run = `${VERSION_AND_MACHINE}, beside ${commands[1]?.name}; ${runs}${warmUp}`;
   const order = CASES.map(({ name }) => name);
   const faults = FAULTS.map(({ name, text }) => [name, text]);
   updatePage(PAGE, (page) => mergeComparisons(page, results, order, run));
@@ -118,6 +114,14 @@ function record(
 
 export async function compareFaults(names: readonly string[], options: Options): Promise<void> {
   if (!hasNamespaces()) return;
+  await measureRows(names, options);
+  if (!options.updatesDocs || (options.starts ?? 1) >= PROMINENT_RUNS) return;
+  const prominent = [...HEADLINE_FAULTS, ...worseRows(readPage(PAGE))];
+  const repeated = names.filter((name) => prominent.includes(name));
+  await measureRows(repeated, { ...options, starts: PROMINENT_RUNS });
+}
+
+async function measureRows(names: readonly string[], options: Options): Promise<void> {
   const cases = CASES.filter(({ name }) => names.includes(name));
   const ended: (RowTrial & { readonly outcome: Outcome<unknown> })[] = [];
   const completeRows = (): Results => {

@@ -6,7 +6,15 @@ import { setTimeout as delay } from "node:timers/promises";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
 import type { TestCluster } from "../../test/support/harness/cluster.ts";
 import { createCgroup, run } from "../../test/support/harness/system.ts";
-import { EITHER_ROLE, evidence, FAULTY, type Fault, faultyProcess, wrapCommand } from "./fault.ts";
+import {
+  EITHER_ROLE,
+  evidence,
+  FAULTY,
+  type Fault,
+  type FaultContext,
+  faultyProcess,
+  wrapCommand,
+} from "./fault.ts";
 
 const CPU = { quotaMicros: 2000, periodMicros: 100_000 };
 const COMPACTED = "finished scheduled compaction";
@@ -66,31 +74,56 @@ const pause: Fault = {
   }),
 };
 
-const cpuStarvation: Fault = {
+/** Returns a function that limits a member's CPU time for a while, and counts the periods in which that had an effect. */
+function cpuLimit({ directory, cleanup }: FaultContext, at: number) {
+  const cgroup = createCgroup("cpu", `${basename(directory)}-${at}`, cleanup);
+  const limit = (micros: number | undefined): void => {
+    if (!cgroup.isV1) return cgroup.write("cpu.max", `${micros ?? "max"} ${CPU.periodMicros}`);
+    cgroup.write("cpu.cfs_period_us", CPU.periodMicros);
+    cgroup.write("cpu.cfs_quota_us", micros ?? -1);
+  };
+  return async (cluster: TestCluster, ms: number, undo: AsyncDisposableStack): Promise<number> => {
+    cgroup.write("cgroup.procs", cluster.member(at).process?.pid ?? -1);
+    undo.defer(() => limit(undefined));
+    limit(CPU.quotaMicros);
+    await delay(ms);
+    limit(undefined);
+    return Number(/^nr_throttled (\d+)/m.exec(cgroup.read("cpu.stat"))?.[1]);
+  };
+}
+
+function starvation(
+  members: readonly number[],
+  fault: Pick<Fault, "name" | "text" | "targets">,
+): Fault {
+  return {
+    ...fault,
+    runsAlone: true,
+    prepare(context) {
+      const limits = members.map((at) => cpuLimit(context, at));
+      return {
+        async apply(cluster, ms, undo) {
+          const periods = Math.min(
+            ...(await Promise.all(limits.map((it) => it(cluster, ms, undo)))),
+          );
+          return evidence(periods > 0, `throttled in ${periods} periods`);
+        },
+      };
+    },
+  };
+}
+
+const cpuStarvation = starvation([FAULTY], {
   name: "cpu-starvation",
   text: "A cgroup limits the member to 2 ms of CPU time in every 100 ms.",
   targets: EITHER_ROLE,
-  runsAlone: true,
-  prepare({ directory, cleanup }) {
-    const cgroup = createCgroup("cpu", basename(directory), cleanup);
-    const limit = (micros: number | undefined): void => {
-      if (!cgroup.isV1) return cgroup.write("cpu.max", `${micros ?? "max"} ${CPU.periodMicros}`);
-      cgroup.write("cpu.cfs_period_us", CPU.periodMicros);
-      cgroup.write("cpu.cfs_quota_us", micros ?? -1);
-    };
-    return {
-      async apply(cluster, ms, undo) {
-        cgroup.write("cgroup.procs", faultyProcess(cluster).pid);
-        undo.defer(() => limit(undefined));
-        limit(CPU.quotaMicros);
-        await delay(ms);
-        limit(undefined);
-        const periods = Number(/^nr_throttled (\d+)/m.exec(cgroup.read("cpu.stat"))?.[1]);
-        return evidence(periods > 0, `throttled in ${periods} periods`);
-      },
-    };
-  },
-};
+});
+
+const cpuStarvationOfAll = starvation([0, 1, 2], {
+  name: "cpu-starvation-all",
+  text: "Each member has that limit.",
+  targets: ["cluster"],
+});
 
 /** Repeats a read or write of a non-blocking pipe until it would block. */
 function untilBlocked(transfer: () => void): void {
@@ -173,5 +206,6 @@ export const processFaults: readonly Fault[] = [
   transfer,
   pause,
   cpuStarvation,
+  cpuStarvationOfAll,
   unreadLog,
 ];

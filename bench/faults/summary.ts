@@ -47,6 +47,12 @@ export function faultRows(part: string): Cells[] {
   return rowsOf(part).filter(([name, gap]) => name !== NO_FAULT && !Number.isNaN(valuesOf(gap)[0]));
 }
 
+/** The names of the published rows that are worse than etcd's for any clients. */
+export function worseRows(page: string): string[] {
+  const rows = GROUPS.flatMap((group) => faultRows(optionalPartOf(page, group)));
+  return rows.filter((cells) => rowVerdict(cells) === "worse").map(([name = ""]) => name);
+}
+
 function summaryOf(page: string): string {
   const columns = GROUPS.map((group) => ({
     title: GROUP_TITLES[group === "all" ? "all" : "healthy"],

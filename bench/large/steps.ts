@@ -30,6 +30,7 @@ async function crash(store: LargeStore): Promise<void> {
   await store.cluster.kill(0);
   await store.measure("restart after a crash", () => store.restart());
   await store.measure("count", () => store.order({ name: "count" }));
+  await store.measure("second count", () => store.order({ name: "count" }));
   await store.measure("paged list", () => store.order({ name: "list", every: 1 }));
 }
 

@@ -2,7 +2,7 @@
 //
 // The command line and the offline tools, each server's own.
 
-import { closeSync, openSync, readFileSync, renameSync } from "node:fs";
+import { closeSync, openSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import type { Figure } from "../../report.ts";
@@ -71,7 +71,7 @@ export const commandLine: Scenario = {
 
 export const offlineTools: Scenario = {
   name: "offline-tools",
-  text: "Each server's own `etcdutl`, for the snapshot of an empty member, and of one with 100,000 keys.",
+  text: "Each server's own `etcdutl`, for the snapshot of an empty member, and of one with 100,000 keys. etcd has no `restore`.",
   seconds: 8,
   starts: 3,
   async round(context) {
@@ -115,6 +115,13 @@ export const offlineTools: Scenario = {
         countOnly: true,
       });
       requireCount("restored keys", count, keys);
+      if (!isEtcdx(context.command)) continue;
+      const config = join(context.directory, "member.yml");
+      writeFileSync(config, `data-dir: ${dataDir}\n`);
+      await restored.kill("SIGTERM");
+      const restore = ["restore", `--config-file=${config}`, "--yes", file];
+      const { millis } = await runProgram([...context.command.words.slice(0, 2), ...restore]);
+      figures.push({ row: `\`etcdx restore\`, ${size}, ms`, value: millis });
     }
     return figures;
   },

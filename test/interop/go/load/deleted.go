@@ -6,6 +6,7 @@ import clientv3 "go.etcd.io/etcd/client/v3"
 
 var afterDeletes = []workload{
 	{"list-deleted", "a list of 10,000 keys that were just deleted; 4 callers", 4, deletedLists},
+	{"list-after-delete", "a list with a limit of one, right after the delete of its 50,000 keys; 4 callers", 4, listsAfterDelete},
 	{"queue", "a get and a delete of the first key after 10,000 deleted ones; 1 caller", 1, dequeues},
 	{"lock-prefix", "a lock and an unlock in a prefix with 10,000 deleted keys; 1 caller", 1, lockedPrefixes},
 }
@@ -25,6 +26,19 @@ func deletedLists(int) round {
 	keys, _ := withDeleted(0)
 	return round{operate: func(client *clientv3.Client, _ int) {
 		left := must(client.Get(ctx, string(keys), clientv3.WithPrefix())).Count
+		expect(left == 0, "%d deleted keys are still there", left)
+	}}
+}
+
+// The server has had no time for the work that the delete leaves in the background.
+func listsAfterDelete(int) round {
+	keys := newPrefix("emptied")
+	keys.store(*keyCount/2, 0)
+	must(clients[0].Compact(ctx, revision(), clientv3.WithCompactPhysical()))
+	awaitQuiet()
+	must(clients[0].Delete(ctx, string(keys), clientv3.WithPrefix()))
+	return round{operate: func(client *clientv3.Client, _ int) {
+		left := must(client.Get(ctx, string(keys), clientv3.WithPrefix(), clientv3.WithLimit(1))).Count
 		expect(left == 0, "%d deleted keys are still there", left)
 	}}
 }

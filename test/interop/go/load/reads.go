@@ -18,7 +18,7 @@ var reads = []workload{
 	{"list-10000", "a list of 10,000 keys; 4 callers", 4, lists(10, value)},
 	{"list-keys-only", "the same without values", 4, lists(10, noValue, clientv3.WithKeysOnly())},
 	{"list-old-revision", "10,000 keys, each overwritten twice since; 4 callers", 4, oldLists},
-	{"list-pages", "10,000 keys in pages of 500; 4 callers", 4, pagedLists},
+	{"list-pages", "10,000 keys in pages of 500, with a put to one of them after each page; 4 callers", 4, pagedLists},
 	{"list-cold", "all keys in ten ranges, with a tenth of the store file evicted from the page cache; 1 caller", 1, coldLists},
 	{"last-key", "the last of 10,000 keys (descending, limit 1); 4 callers", 4, lastKeys},
 	{"count", "a count of 10,000 keys; 4 callers", 4, counts},
@@ -103,7 +103,7 @@ func oldLists(int) round {
 	}}
 }
 
-// Reads all pages at the revision of the first, as Kubernetes does.
+// Reads all pages at the revision of the first, as Kubernetes does. The puts make that a past revision.
 func pagedLists(int) round {
 	const pageKeys = 500
 	return overRanges(10, func(client *clientv3.Client, first, end int) {
@@ -114,6 +114,8 @@ func pagedLists(int) round {
 			if at == 0 {
 				at = page.Header.Revision
 			}
+			changed := first + hash(first, end)%(end-first)
+			must(client.Put(ctx, dataSet.key(changed), firstValue(changed)))
 		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 )
 
 var writes = []workload{
+	{"put-first-minute", "the first 30,000 puts after the data set is stored; 64 callers", 64, overwrites},
 	{"put", "a put to a random key; 64 callers", 64, overwrites},
 	{"put-new-keys", "a put of a new key; 512 callers", 512, inserts},
 	{"put-one-caller", "a put; 1 caller that rotates over the members", 1, overwrites},
