@@ -31,7 +31,7 @@ test.runIf(boots)(
   options,
   async () => {
     const book = await runbook();
-    book.follow("clusters.md", "Create it with `etcdx init`");
+    book.follow("clusters.md", "Create it with `etcdx init`", 1, [0, 4]);
     book.add(`${EXPECT_GREETING}; etcdx top --once`);
     book.follow("security.md", "Add a client");
     const app = "etcdx ctl --client-config=etcdx-cluster/clients/app/client.json";

@@ -81,7 +81,7 @@ test.runIf(runsAll)("a prefix, then the cluster, returns to a revision", options
   );
   book.follow("changes.md", "Undo a mistake under a prefix", 1, [], ofMember);
   book.add(`etcdx ctl put lost 1\n${expectKeys("https", "/app/db /app/flag a lost")}`);
-  book.add('SOURCE="--to $REVISION"');
+  book.add('STATE="--to $REVISION"');
   book.follow("restore.md", "Members of etcdx");
   book.add(expectKeys("https", "/app/db /app/flag a"));
   await book.run();
@@ -92,7 +92,7 @@ test.runIf(runsAll)("a backup is restored", options, async () => {
   book.add(`${expectKeys("https", "a")}\netcdx ctl snapshot save backup.db; etcdx ctl put lost 1`);
   loseDisk(book, 2);
   book.add("for i in 1 2 3; do scp backup.db root@10.0.0.$i:/var/lib/etcdx/; done");
-  book.add("SOURCE=/var/lib/etcdx/backup.db");
+  book.add("STATE=/var/lib/etcdx/backup.db");
   book.follow("restore.md", "Members of etcdx");
   book.add(`etcdx ctl put b 1\n${expectKeys("https", "a b")}`);
   await book.run();
