@@ -151,7 +151,7 @@ test.runIf(orLeftOut(isInstalled("helm"), "helm is missing"))(
 );
 
 test.runIf(orLeftOut(isInstalled("buildah"), "buildah is missing"))(
-  "the image serves clients as user 2379",
+  "the image serves clients as user 2379, from its compiled code",
   async () => {
     const container = run(
       "buildah",
@@ -165,9 +165,11 @@ test.runIf(orLeftOut(isInstalled("buildah"), "buildah is missing"))(
         `http://127.0.0.1:${await freePort()}`,
         `http://127.0.0.1:${await freePort()}`,
       ];
-      const script = `etcd --listen-client-urls=${client} --advertise-client-urls=${client} --listen-peer-urls=${peer} &
+      // A member would save its code in the empty cache, unless it has started from that of the image.
+      const script = `export ETCDX_CACHE_DIR=$(mktemp -d)
+      etcd --listen-client-urls=${client} --advertise-client-urls=${client} --listen-peer-urls=${peer} &
       etcdctl --endpoints=${client} --dial-timeout=60s --command-timeout=60s put k v && etcdx --version; status=$?
-      kill $!; wait; exit $status`;
+      kill -KILL $!; wait; [ ! -e $ETCDX_CACHE_DIR/member.code ] && exit $status`;
       const printed = run(
         "buildah",
         "run",

@@ -68,6 +68,15 @@ test.runIf(boots)(
       "[ $(property etcdx NRestarts) = 0 ]; systemctl stop etcdx; [ $(property etcdx Result) = success ]",
       1,
     );
+    // A member writes its compiled code again unless it has started from it.
+    book.add(
+      `systemctl start etcdx; saved=$(stat -c %z /var/cache/etcdx/member.code)
+      kill -KILL $(property etcdx MainPID)
+      until [ $(property etcdx NRestarts) = 1 ]; do sleep 0.2; done
+      logged etcdx "ready to serve client requests"; etcdx ctl get a | grep kept; systemctl stop etcdx
+      [ "$(stat -c %z /var/cache/etcdx/member.code)" = "$saved" ]`,
+      1,
+    );
     await book.run();
   },
 );
