@@ -201,6 +201,8 @@ async function changesTable(options: Options): Promise<string> {
     if (!output.includes(wanted)) throw new Error(`${line} has not printed ${wanted}: ${output}`);
     const figures = [(millis / 1000).toFixed(1), count(residentMegabytes), count(slowestMs)];
     rows.push([`\`${row}\``, period, ...figures]);
+    // Writing a day takes long, so each row is also printed at once.
+    console.error(`  ${row}, ${period}: ${figures.join("; ")}`);
   };
   const measureAll = async (period: string, writes: number): Promise<void> => {
     await writeAuditLog(auditLog, deleted.request, writes);
