@@ -253,6 +253,11 @@ export class NodeDisk implements Disk {
     this.#shared = { zeros: () => this.#zeros(), neverSyncs, thread: new WriteThread() };
   }
 
+  /** Lets the WAL's thread start while the store opens, and not only at the first write. */
+  prepareWrites(): void {
+    this.#shared.thread.prepare();
+  }
+
   #zeros(): Buffer {
     this.#zeroBlock ??= Buffer.alloc(ZEROS_BYTES);
     return this.#zeroBlock;

@@ -61,6 +61,13 @@ export class WriteThread {
     return this.#isBusy;
   }
 
+  /** Starts the thread ahead of its first job. It ends again unless it soon gets a user. */
+  prepare(): void {
+    this.#worker ??= this.#start();
+    this.use(this);
+    this.leave(this);
+  }
+
   /** The thread is kept while it has a user. */
   use(user: object): void {
     this.#users.add(user);

@@ -17,6 +17,7 @@ import { Ports } from "./ports.ts";
 
 export function systemPlatform({ unsafeNoFsync, heartbeatIntervalMs }: ServerConfig): Platform {
   const disk = new NodeDisk({ neverSyncs: unsafeNoFsync });
+  disk.prepareWrites();
   // Raft would miss a tick of another length whenever the shared wake-up came early.
   const canShare = heartbeatIntervalMs === SHARED_INTERVAL_MS;
   const timers = canShare ? withSharedIntervals(systemTimers, systemClock) : systemTimers;
