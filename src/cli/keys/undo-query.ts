@@ -128,7 +128,9 @@ export function commandFor(
     ...(given("user") ? [`--user=${user}`] : []),
     ...(given("endpoints") ? [`--endpoints=${query.session.options.endpoints.join()}`] : []),
   ].map((flag) => withoutCredentials(flag));
-  return commandLine(words, [...more, ...flags], prefix);
+  // A last `--prefix` stays beside the prefix, so that no other flag looks like its value.
+  const split = more.at(-1) === "--prefix" ? more.length - 1 : more.length;
+  return commandLine(words, [...more.slice(0, split), ...flags, ...more.slice(split)], prefix);
 }
 
 export function commandLine(words: string, flags: readonly string[], prefix?: string): string {

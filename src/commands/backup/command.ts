@@ -12,8 +12,8 @@ export const backup = command({
   summary: "Backs up a running cluster continuously, as a client",
   description:
     "Saves snapshots of an etcd or etcdx cluster, and records every write in between with a watch, for " +
-    "ctl undo and point-in-time recovery. It does not join the cluster, and writes no keys. With " +
-    "authentication, it needs the role root. The same command resumes it later.",
+    "etcdx undo and point-in-time recovery. It does not join the cluster, and writes no keys. With " +
+    "authentication, it needs the role root. The same command resumes the backup later.",
   examples: [
     "backup --endpoints 10.0.0.1:2379 --data-dir /var/lib/etcdx-backup --dry-run",
     "backup --endpoints 10.0.0.1:2379 --data-dir /var/lib/etcdx-backup --backup-to s3://my-backups/etcd",

@@ -24,7 +24,7 @@ export const defrag = command({
   description: `Defragments the store of a stopped member to free disk space.
 
 The store, of etcdx or Go etcd, is replaced by a defragmented copy, so the disk needs space for both.
-Use etcdctl defrag for a running member.`,
+Use etcdx ctl defrag for a running member.`,
   examples: ["defrag --data-dir /var/lib/etcd"],
   synopsis: "defrag",
   flags: {
@@ -42,9 +42,10 @@ async function run(call: Call): Promise<number> {
   const dataDir = values.text("data-dir");
   const request = { dataDir, lockWaitMs: nanosecondsToMs(values.bigint("timeout")) };
   const defragment = values.bool("rebuild-index") ? rebuildMemberIndex : defragmentMember;
+  const progress = call.program.isExact === true ? logged : told;
   try {
     await longWork(call, { isOfEtcd: true }, (hooks, clear) =>
-      defragment(new NodeDisk(), request, { ...hooks, ...logged(call, clear) }),
+      defragment(new NodeDisk(), request, { ...hooks, ...progress(call, clear) }),
     );
   } catch (cause) {
     if (!(cause instanceof OperatingError)) throw cause;
@@ -54,8 +55,23 @@ async function run(call: Call): Promise<number> {
   return ExitCode.success;
 }
 
+type Progress = Pick<DefragmentHooks, "begun" | "done">;
+
+/** The sentences of etcdx at the start and the end. */
+function told(call: Call, clear: () => void): Progress {
+  return {
+    begun: (path, bytes) => call.terminal.error(`Defragmenting ${path} (${siBytes(bytes)})\n`),
+    done: (path, bytesBefore, bytes) => {
+      clear();
+      call.terminal.error(
+        `Defragmented ${path} from ${siBytes(bytesBefore)} to ${siBytes(bytes)}\n`,
+      );
+    },
+  };
+}
+
 /** The log lines of etcdutl at the start and the end. */
-function logged(call: Call, clear: () => void): Pick<DefragmentHooks, "begun" | "done"> {
+function logged(call: Call, clear: () => void): Progress {
   const start = process.hrtime.bigint();
   return {
     begun: (path, bytes) => {

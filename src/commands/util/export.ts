@@ -68,7 +68,11 @@ async function run(call: Call): Promise<number> {
     ["to", target],
     ["storage-version", storageVersion],
   ] as const;
-  logToConsole(call, CALLER, "exporting data directory", fields);
+  const tell = (logLine: string, sentence: string): void => {
+    if (call.program.isExact === true) logToConsole(call, CALLER, logLine, fields);
+    else call.terminal.error(`${sentence}\n`);
+  };
+  tell("exporting data directory", `Exporting ${dataDir}`);
   const note = (about: RestoreNote): void => {
     if (about.kind === "rescued") logRescued(call, CALLER, about.index);
   };
@@ -77,6 +81,9 @@ async function run(call: Call): Promise<number> {
   );
   const warning = quotaWarning(new NodeDisk(), target);
   if (warning !== undefined) logToConsole(call, CALLER, warning, [], "warn");
-  logToConsole(call, CALLER, "exported data directory", fields);
+  tell(
+    "exported data directory",
+    `Exported ${dataDir} to ${target}, for etcd ${storageVersion} or later`,
+  );
   return ExitCode.success;
 }

@@ -41,7 +41,7 @@ async function deletedAt(history: ClusterHistory, key: Uint8Array, current: numb
       last = events.at(-1)?.kv.modRevision ?? last;
     if (last > 0) return last;
   }
-  const text = `the key does not exist, and did not since revision ${oldest}, the oldest available`;
+  const text = `the key does not exist, and has not existed since revision ${oldest}, the oldest available`;
   throw new NotInHistory(text);
 }
 

@@ -113,9 +113,9 @@ const works = [
     "restoring snapshot",
   ],
   ["snapshot restore D/s.db --data-dir D/target --format go", "restoring snapshot"],
-  ["export --data-dir D/own --to D/target", "exporting data directory"],
-  ["defrag --data-dir D/go", "defragmenting"],
-  ["defrag --data-dir D/own", "defragmenting"],
+  ["export --data-dir D/own --to D/target", "Exporting"],
+  ["defrag --data-dir D/go", "Defragmenting"],
+  ["defrag --data-dir D/own", "Defragmenting"],
 ] as const;
 
 describe("what is interrupted", { timeout: TIMEOUT_MS }, () => {

@@ -49,7 +49,8 @@ export const restore = command({
   description: `Restores a snapshot to a data directory for a member of a new cluster.
 
 Restore the same file for every member of the new cluster, each with its own name and peer URLs.
-etcdx restore takes them from the member's configuration.
+The command etcdx restore takes both from the member's configuration instead.
+
 The directory is in the format of etcdx. With --format go, and as etcdutl, it is in the format of Go
 etcd, which etcdx can start from too. A failed restore leaves nothing behind.
 

@@ -5,7 +5,7 @@ import { siBytes } from "../../../base/si-bytes.ts";
 import type { ServerConfig } from "../../config/index.ts";
 
 const CALLER = "assembly/logs/quota-log.ts";
-/** etcd's recommended maximum, and the tested size in docs/space.md. A larger quota only causes a warning. */
+/** etcd's recommended maximum, and the tested size in docs/reference/tuning.md. A larger quota only causes a warning. */
 const QUOTA_BYTES_SUGGESTED_MAX = { etcd: 8 * 2 ** 30, etcdx: 20e9 };
 
 /** Logs the quota. `bytes` is the effective one, below zero for none. */
