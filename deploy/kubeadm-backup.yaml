@@ -1,5 +1,5 @@
 # The continuous backup of kubeadm's etcd, as a static pod on one control plane node.
-# docs/backup.md has the steps.
+# docs/reference/continuous-backup.md#with-kubeadm has the steps.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -1,4 +1,5 @@
-# An observer of kubeadm's etcd, as a static pod on one control plane node. docs/observer.md has the steps.
+# An observer of kubeadm's etcd, as a static pod on one control plane node.
+# docs/reference/observer.md#with-kubeadm has the steps.
 apiVersion: v1
 kind: Pod
 metadata:

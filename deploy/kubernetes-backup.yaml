@@ -1,4 +1,5 @@
-# The continuous backup of an etcd that is reached through a Service. docs/backup.md has the steps.
+# The continuous backup of an etcd that is reached through a Service.
+# docs/reference/continuous-backup.md#in-a-statefulset has the steps.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -1,5 +1,5 @@
 # Three members, each with a volume of its own, without TLS. The Helm chart adds TLS, scaling
-# and a backup volume: see docs/kubernetes.md.
+# and a backup volume: see docs/reference/kubernetes.md#the-plain-manifest.
 # kubectl apply -f deploy/kubernetes.yaml
 
 apiVersion: v1
@@ -92,7 +92,8 @@ spec:
   replicas: 3
   # The first start needs all three members, and a later one a quorum.
   podManagementPolicy: Parallel
-  # No updateStrategy, so that an apply keeps the one that you have chosen: see docs/kubernetes.md.
+  # No updateStrategy, so that an apply keeps the one that you have chosen:
+  # see docs/reference/kubernetes.md#update-strategies.
   selector:
     matchLabels: { app: etcd }
   template:
