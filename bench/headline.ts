@@ -224,7 +224,7 @@ export function headline(page: string, faultPage: string): string {
     text,
     verdict === "better" ? "**better**" : verdict,
   ]);
-  const head = ["", "etcd", "etcdx", "etcdx is"];
+  const head = ["", "etcd", "etcdx", "Result for etcdx"];
   return [table(head, cells), ...faultCounts(faultPage), captionOf(sources)].join("\n\n");
 }
 
