@@ -86,9 +86,14 @@ function writeCode(cache, stamp, script) {
   const part = `${cache}.part`;
   try {
     fs.rmSync(part, { force: true });
+    // Opened first, so that a read-only directory does not cost the time of making the code.
     const descriptor = fs.openSync(part, "wx", 0o600);
-    const code = script.createCachedData();
-    fs.writeFileSync(descriptor, Buffer.concat([stamp, code, code]));
+    try {
+      const code = script.createCachedData();
+      fs.writeFileSync(descriptor, Buffer.concat([stamp, code, code]));
+    } finally {
+      fs.closeSync(descriptor);
+    }
     fs.renameSync(part, cache);
   } catch {
     // A full or read-only disk, or another writer: the next start compiles again.
