@@ -294,7 +294,7 @@ function durationWarnings(values: FlagValues, point: Target): string[] {
 
 /** Describes the restored data directory, and how to start its member. */
 function resultOf(
-  { dataDir, walDir, name }: RestoreRequest,
+  { dataDir, walDir, name, format }: RestoreRequest,
   { state, first }: Reached,
   count: number,
 ): string[] {
@@ -302,7 +302,7 @@ function resultOf(
   const start =
     count > 1
       ? `Restore it for the other members too, then start each with its old flags, but ${place}`
-      : `Start it with: etcdx server --name ${name} ${place}`;
+      : `Start it with: ${format === "go" ? "etcd" : "etcdx server"} --name ${name} ${place}`;
   const bump = first === undefined ? "; the first start bumps it" : "";
   return [`Restored revision ${first ?? state} to ${dataDir}${bump}`, start];
 }
