@@ -4,19 +4,49 @@ import type { CpuTimes } from "../../base/contracts/clock.ts";
 
 /** A wait of one second for this much CPU time means that the thread gets 4 % of a CPU. */
 const WORK_MS = 40;
-/** An idle member needs seconds for that much work, and its short waits must not add up. */
-const SAMPLES_MAX = 30;
+/** A short election timeout must not make an ordinary CPU limit count as starvation. */
+const STARVED_MS_MIN = 1000;
+/** A member is short of CPU time from this share of the wait on at which it would be starved. */
+const SHORT_SHARE = 0.3;
+/** The wait covers this many times that of a starved member, so that an idle one's short waits do not add up. */
+const WINDOW_FACTOR = 3;
+/** Its successor may be starved by the same work, so a member that has handed over stays short for this long. */
+const HANDED_OVER_MS = 300_000;
 
-/** Measures how long the main thread has waited for a CPU during its latest work (ADR 41). */
+/** Judges how long the main thread has waited for a CPU during its latest work (ADR 41). */
 export class CpuWait {
+  readonly #tickMs: number;
+  readonly #starvedMs: number;
   readonly #samples: CpuTimes[] = [];
+  /** It grows by one tick at most, so that the others can report their waits first. */
+  #waitMs = 0;
+  #shortForMs = 0;
 
-  /** Call this once per tick. Returns the wait in milliseconds. */
-  measure(now: CpuTimes): number {
-    const samples = this.#samples;
-    samples.push(now);
-    if (samples.length > SAMPLES_MAX) samples.shift();
+  constructor(tickMs: number, timeoutMs: number) {
+    this.#tickMs = tickMs;
+    this.#starvedMs = Math.max(timeoutMs, STARVED_MS_MIN);
+  }
+
+  tick(now: CpuTimes): void {
+    const [samples, windowMs] = [this.#samples, WINDOW_FACTOR * this.#starvedMs];
+    if (samples.push(now) > windowMs / this.#tickMs + 1) samples.shift();
     const since = samples.find(({ ranMs }) => now.ranMs - ranMs <= WORK_MS) ?? now;
-    return now.waitedMs - since.waitedMs;
+    const waitMs = now.waitedMs - since.waitedMs;
+    this.#waitMs = Math.min(this.#waitMs + this.#tickMs, waitMs);
+    const shortForMs = waitMs >= SHORT_SHARE * this.#starvedMs ? windowMs : 0;
+    this.#shortForMs = Math.max(this.#shortForMs - this.#tickMs, shortForMs);
+  }
+
+  get isStarved(): boolean {
+    return this.#waitMs >= this.#starvedMs;
+  }
+
+  /** Whether a starved leader cannot expect this member to be better off. */
+  get isShort(): boolean {
+    return this.#shortForMs > 0;
+  }
+
+  handedOver(): void {
+    this.#shortForMs = HANDED_OVER_MS;
   }
 }

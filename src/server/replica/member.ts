@@ -17,12 +17,7 @@ import {
 import type { ClusterMembership } from "../../core/membership/index.ts";
 import { EntryType, type MemoryStorage, type Snapshot } from "../../core/raft/index.ts";
 import type { LostEntriesEffect } from "../../core/replica/index.ts";
-import {
-  type AppendEffect,
-  CpuWait,
-  REDIRECT_REASONS,
-  WAL_BATCH_BYTES,
-} from "../../core/replica/index.ts";
+import { type AppendEffect, REDIRECT_REASONS, WAL_BATCH_BYTES } from "../../core/replica/index.ts";
 import type { Wal } from "../../core/wal/index.ts";
 import type { BackendTuning } from "../config/index.ts";
 import type { BackendQuota } from "./backend-quota.ts";
@@ -295,13 +290,12 @@ export class Member {
   /** Starts working. */
   start({ turned, restored, lostEntries, ...callbacks }: MemberCallbacks): void {
     this.#restored = restored;
-    const cpu = new CpuWait();
     this.loop.start({
       log: this.#log,
       waits: () => ({
         wal: this.#log.waitsForMs,
         store: this.#store.measureWait(),
-        cpu: cpu.measure(this.#dependencies.cpuTimes()),
+        cpu: this.#dependencies.cpuTimes(),
       }),
       ...callbacks,
       turned: () => {

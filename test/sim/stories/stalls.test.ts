@@ -368,6 +368,45 @@ test.each([
   }),
 );
 
+test("if the work of a leader starves any member, the leadership moves once", () =>
+  story(3, async (cluster) => {
+    const first = await cluster.leader();
+    const term = termOf(first) ?? 0;
+    starve(cluster, first, 0.01);
+    await cluster.run(1500);
+    const times = first.cpuTimes();
+    first.cpuTimes = () => times;
+    await cluster.run(HUNG_MS);
+    starve(cluster, await cluster.leader(), 0.01);
+    await cluster.run(HUNG_MS);
+    expect(termOf(first)).toBe(term + 1);
+  }));
+
+test("starved followers take over from a hung disk as soon as any others", () =>
+  story(3, async (cluster) => {
+    const leader = await cluster.leader();
+    for (const each of cluster.others(leader)) starve(cluster, each, 0.02);
+    await cluster.run(3000);
+    hang(cluster, leader, "stallMs");
+    cluster.write(leader, "a", "1");
+    await cluster.run(1400);
+    expect(leader.member?.replica.status.role).toBe("follower");
+    await cluster.run(HUNG_MS);
+  }));
+
+test("a shortage of CPU time does not delay the next election", () =>
+  story(3, async (cluster) => {
+    const leader = await cluster.leader();
+    for (const each of cluster.world.machines) starve(cluster, each, 0.02);
+    await cluster.run(3000);
+    cluster.stop(leader);
+    const others = cluster.others(leader);
+    for (const each of others) each.reportGone(leader.id);
+    await cluster.run(300);
+    expect(others.map((each) => each.member?.replica.status.role)).toContain("leader");
+    cluster.start(leader);
+  }));
+
 test("a long entry is no stall", () =>
   story(3, async (cluster) => {
     await cluster.puts(pairs(200));
