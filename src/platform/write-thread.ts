@@ -160,7 +160,6 @@ export class WriteThread {
     const workerData = { control: this.#control, area: this.#area };
     leaveRemovedDirectory();
     const worker = new Worker(url, { workerData, name: "log" });
-    worker.unref();
     worker.on("message", () => {
       const { words } = this.#control;
       // The shared word says that a write is done; the message is only a reason to look.
@@ -181,6 +180,8 @@ export class WriteThread {
     };
     worker.on("error", ended);
     worker.on("exit", ended);
+    // Only now, since a listener for messages keeps the process alive again.
+    worker.unref();
     return worker;
   }
 
