@@ -10,8 +10,6 @@ const STARVED_MS_MIN = 1000;
 const SHORT_SHARE = 0.3;
 /** The wait covers this many times that of a starved member, so that an idle one's short waits do not add up. */
 const WINDOW_FACTOR = 3;
-/** Its successor may be starved by the same work, so a member that has handed over stays short for this long. */
-const HANDED_OVER_MS = 300_000;
 
 /** Judges how long the main thread has waited for a CPU during its latest work (ADR 41). */
 export class CpuWait {
@@ -46,7 +44,8 @@ export class CpuWait {
     return this.#shortForMs > 0;
   }
 
+  /** The same work may starve its successor, and each transfer renews all leases. So this lasts until a restart. */
   handedOver(): void {
-    this.#shortForMs = HANDED_OVER_MS;
+    this.#shortForMs = Number.POSITIVE_INFINITY;
   }
 }

@@ -378,7 +378,7 @@ test("if the work of a leader starves any member, the leadership moves once", ()
     first.cpuTimes = () => times;
     await cluster.run(HUNG_MS);
     starve(cluster, await cluster.leader(), 0.01);
-    await cluster.run(HUNG_MS);
+    await cluster.run(600_000);
     expect(termOf(first)).toBe(term + 1);
   }));
 
