@@ -29,7 +29,6 @@ const ALLOW_WAITING = `kubectl create role waiting --verb list,watch --resource 
 
 describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasLastRelease())("an installation", () => {
   const [upgrade, rollback] = procedure("Upgrade");
-  const status = "kubectl rollout status statefulset/etcd";
 
   // With the last flag, the values have the new chart's defaults for the size and the strategy.
   test.each([
@@ -48,13 +47,13 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasLastRelease())("an installatio
       await release.useDeploy(ROOT);
       const script = `HELM_KUBEASUSER=installer ${upgrade?.replace("--reuse-values", values)}`;
       const volumes = await release.run(VOLUMES);
-      expect(volumes).toMatch(/^(\S+=8Gi ?){3}$/);
+      expect(volumes).toMatch(/^(\S+=16Gi ?){3}$/);
       const upgraded = await release.underWrites(() => release.complete(script, { TAG: "latest" }));
       expect([upgraded, await release.images()]).toEqual([EACH_ONCE, ["etcdx:latest"]]);
       expect(await release.run(VOLUMES)).toBe(volumes);
       expect(await release.run(GRACE_PERIOD)).toBe("600");
       expect(await release.run("helm get notes etcd")).toContain("global.storageClass is ignored");
-      const back = () => release.complete(`${rollback}${status}`, { REVISION: 1 });
+      const back = () => release.complete(`${rollback}`, { REVISION: 1 });
       expect(await release.underWrites(back)).toEqual(EACH_ONCE);
       expect(await release.images()).toEqual([`etcdx:${commit}`]);
     },
