@@ -16,8 +16,9 @@ export class CpuWait {
   readonly #tickMs: number;
   readonly #starvedMs: number;
   readonly #samples: CpuTimes[] = [];
-  /** It grows by one tick at most, so that the others can report their waits first. */
   #waitMs = 0;
+  /** It follows the wait by one tick at most, so that the others can report their waits first. */
+  #countedMs = 0;
   #shortForMs = 0;
 
   constructor(tickMs: number, timeoutMs: number) {
@@ -30,13 +31,18 @@ export class CpuWait {
     if (samples.push(now) > windowMs / this.#tickMs + 1) samples.shift();
     const since = samples.find(({ ranMs }) => now.ranMs - ranMs <= WORK_MS) ?? now;
     const waitMs = now.waitedMs - since.waitedMs;
-    this.#waitMs = Math.min(this.#waitMs + this.#tickMs, waitMs);
+    this.#waitMs = waitMs;
+    this.#countedMs = Math.min(this.#countedMs + this.#tickMs, waitMs);
     const shortForMs = waitMs >= SHORT_SHARE * this.#starvedMs ? windowMs : 0;
     this.#shortForMs = Math.max(this.#shortForMs - this.#tickMs, shortForMs);
   }
 
   get isStarved(): boolean {
     return this.#waitMs >= this.#starvedMs;
+  }
+
+  get mayHandOver(): boolean {
+    return this.#countedMs >= this.#starvedMs;
   }
 
   /** Whether a starved leader cannot expect this member to be better off. */

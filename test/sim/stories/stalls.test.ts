@@ -368,6 +368,23 @@ test.each([
   }),
 );
 
+test.each([
+  [0.01, 1],
+  [1, 0],
+])("a leader with %d of a CPU that loses an election sends clients away %i times", (share, times) =>
+  story(3, async (cluster) => {
+    const leader = await cluster.leader();
+    let count = 0;
+    leader.member?.loop.onStarvedHandOver(() => count++);
+    cluster.cut(leader);
+    starve(cluster, leader, share);
+    await cluster.run(3000);
+    cluster.heal(leader);
+    await cluster.run(3000);
+    expect([leader.member?.replica.status.role, count]).toEqual(["follower", times]);
+  }),
+);
+
 test("if the work of a leader starves any member, the leadership moves once", () =>
   story(3, async (cluster) => {
     const first = await cluster.leader();
