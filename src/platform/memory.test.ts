@@ -74,33 +74,6 @@ test("a frozen young generation keeps its size, and another one grows", async ()
   expect(light).toBeLessThanOrEqual(16);
 });
 
-test("a function is optimized after a thousand calls, unless that is suspended", async () => {
-  const isOptimized = (setup: string) =>
-    run(
-      `${setup}
-      const next = (call) => (call.id * 31 + call.step) % 1009;
-      for (let id = 0; id < 2000; id++) Reflect.apply(next, undefined, [{ id, step: 1 }]);
-      console.log(new Function("f", "return %ActiveTierIsTurbofan(f)")(next));`,
-      ["--allow-natives-syntax", "--no-concurrent-recompilation", "--no-use-osr"],
-    );
-  expect(await isOptimized("memory.optimizeEarly();")).toBe(true);
-  expect(await isOptimized("")).toBe(false);
-
-  const suspended = "memory.optimizeEarly(); memory.setEarlyOptimizationSuspended(true);";
-  expect(await isOptimized(suspended)).toBe(false);
-  expect(await isOptimized(`${suspended} memory.setEarlyOptimizationSuspended(false);`)).toBe(true);
-});
-
-test("a suspension sets no flag in a program that has not asked for early optimization", async () => {
-  const program = `import { cachedDataVersionTag } from "node:v8";
-    const before = cachedDataVersionTag();
-    memory.setEarlyOptimizationSuspended(true);
-    const during = cachedDataVersionTag();
-    memory.setEarlyOptimizationSuspended(false);
-    console.log(JSON.stringify([during === before, cachedDataVersionTag() === before]));`;
-  expect(await run(program)).toEqual([true, true]);
-});
-
 test.each([[[]], [["--expose-gc"]]])(
   "a collection leaves V8's flags %j as they are",
   async (flags) => {

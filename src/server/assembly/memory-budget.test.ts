@@ -24,15 +24,6 @@ test.each([256, 512, 4096])("all shares together fit in %i MiB", (mebibytes) => 
   expect(shares).toBeLessThanOrEqual((mebibytes - 112) * MIB);
 });
 
-test.each([
-  [256, false],
-  [367, false],
-  [368, true],
-])("with %i MiB, early optimization is allowed: %s", (mebibytes, isAllowed) => {
-  const budget = memoryBudget({ ...config, clientThreads: 0 }, mebibytes * MIB);
-  expect(budget.mayOptimizeEarly).toBe(isAllowed);
-});
-
 test("the flag replaces the system's limit", () => {
   const limit = (mebibytes: number): number =>
     memoryBudget({ ...config, memoryLimitBytes: mebibytes * MIB }, 512 * MIB).limitBytes / MIB;

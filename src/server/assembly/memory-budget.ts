@@ -21,8 +21,6 @@ const BYTES_PER_DEFAULT_THREAD = 128 * MIB;
 /** Heaps may double in 800 MiB, and grow fourfold from 2.4 GiB on. */
 const BYTES_PER_GROWTH_PERCENT = 8 * MIB;
 const SMALL_LIMIT_BYTES = 2048 * MIB;
-/** Early optimization takes up to 30 MiB more, which the largest delete needs in a smaller member. */
-const EARLY_OPTIMIZATION_USABLE_MIN = 256 * MIB;
 const USABLE_BYTES_MIN = 64 * MIB;
 const HELD_BYTES_MAX = 4096 * MIB;
 /** Watchers are on the heap, which V8 limits to about half of the memory, and to 4 GiB. */
@@ -53,7 +51,6 @@ export interface MemoryBudget {
   readonly heapGrowthPercent: number;
   /** Half of the young generation of each worker thread; undefined for the default of V8. */
   readonly nurseryMib: number | undefined;
-  readonly mayOptimizeEarly: boolean;
 }
 
 type Children = Pick<ServerConfig, "backups" | "audit"> & {
@@ -108,7 +105,6 @@ export function memoryBudget(
     catchupBytes: Math.min(Math.floor(usable / 16), CATCHUP_BYTES_MAX),
     heapGrowthPercent: Math.min(Math.max(Math.round(usable / BYTES_PER_GROWTH_PERCENT), 30), 300),
     nurseryMib: limitBytes < SMALL_LIMIT_BYTES ? 4 : undefined,
-    mayOptimizeEarly: usable >= EARLY_OPTIMIZATION_USABLE_MIN,
     log: {
       proposalBytesMax: share(8, DEFAULT_LOG_MEMORY.proposalBytesMax),
       logBytesMax: share(8, DEFAULT_LOG_MEMORY.logBytesMax),

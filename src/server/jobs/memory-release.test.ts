@@ -161,16 +161,6 @@ test("many requests are no light load, even if a CPU limit leaves them little ti
   expect(cpu.changes).toEqual(["light", "medium"]);
 });
 
-test("heavy load is lasting from its 10,000th request until it ends, and bursts do not add up", async () => {
-  const { cpu, run } = member();
-  for (const seconds of [3, 3, 8]) {
-    await run(10, 5);
-    await run(seconds, 2000);
-  }
-  await run(10, 5);
-  expect(cpu.changes.join(" ")).toBe("light medium light medium light medium lasting light");
-});
-
 test("one busy second, as for a list, does not end light load", async () => {
   const { cpu, run } = member();
   for (const share of [0.1, 0.1, 0.1, 0.1, 0.1, 0.1, 0.9, 0.1, 0.1, 0.1, 0.1]) {

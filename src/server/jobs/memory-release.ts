@@ -34,11 +34,9 @@ const INCREMENTAL_GAP_MS = 40_000;
 const INCREMENTAL_RATE = { min: 10, max: 200 };
 /** Below this share of one CPU, a larger young generation would only take memory. Over this time, an ordinary list stays below it. */
 const LIGHT_CPU = { share: 0.3, ms: 5000 };
-/** With so many requests in one period of heavy load, V8 optimizes their path by itself. */
-const LASTING_REQUESTS_MIN = 10_000;
 
-/** A burst, or a few requests that take much CPU time, are "medium". */
-export type Load = "light" | "medium" | "lasting";
+/** Many requests, or a few that take much CPU time, are "medium". */
+export type Load = "light" | "medium";
 
 export interface MemoryReleaseOptions {
   readonly limitBytes: number;
@@ -74,7 +72,6 @@ export class MemoryRelease {
   #loadedMs = Number.NEGATIVE_INFINITY;
   #cpu: { readonly atMs: number; readonly ms: readonly number[]; readonly isBusy: boolean };
   #load: Load = "medium";
-  #requestsBeforeHeavy: number;
   #pausedUntilMs = 0;
   /** The least memory since the last collection. */
   #afterPressure: number;
@@ -87,7 +84,6 @@ export class MemoryRelease {
   constructor(options: MemoryReleaseOptions) {
     this.#options = options;
     this.#requests = this.#requestsSoFar();
-    this.#requestsBeforeHeavy = options.requests();
     this.#lookedMs = options.clock.monotonicMs();
     this.#cpu = { atMs: this.#lookedMs, ms: options.busyMs(), isBusy: true };
     this.#trimmedMs = this.#lookedMs;
@@ -166,10 +162,7 @@ export class MemoryRelease {
       const isBusy = ms.some((each, at) => each - (before.ms[at] ?? 0) >= lightMs);
       this.#cpu = { atMs: nowMs, ms, isBusy };
     }
-    const requests = this.#options.requests();
-    if (!isHeavy) this.#requestsBeforeHeavy = requests;
-    let load: Load = isHeavy || this.#cpu.isBusy ? "medium" : "light";
-    if (requests - this.#requestsBeforeHeavy >= LASTING_REQUESTS_MIN) load = "lasting";
+    const load: Load = isHeavy || this.#cpu.isBusy ? "medium" : "light";
     if (load !== this.#load || this.#cpu !== before) this.#options.onLoad(load);
     this.#load = load;
   }
