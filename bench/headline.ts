@@ -68,6 +68,7 @@ const SCENARIOS = [
 /** A user's words for the faults and workloads that have had the worst results. */
 const WORDS: Readonly<Record<string, string>> = {
   "cpu-starvation-leader": "a leader with almost no CPU time",
+  "cpu-starvation-all": "all members with almost no CPU time",
   "list-old-revision": "lists at an old revision",
 };
 
