@@ -117,7 +117,7 @@ export const offlineTools: Scenario = {
       requireCount("restored keys", count, keys);
       if (!isEtcdx(context.command)) continue;
       const config = join(context.directory, "member.yml");
-      writeFileSync(config, `data-dir: ${dataDir}\n`);
+      writeFileSync(config, `name: m1\ndata-dir: ${dataDir}\n`);
       await restored.kill("SIGTERM");
       const restore = ["restore", `--config-file=${config}`, "--yes", file];
       const { millis } = await runProgram([...context.command.words.slice(0, 2), ...restore]);
