@@ -14,7 +14,9 @@ import {
 import { INSTALL, isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
 import { ROOT } from "./node/programs.ts";
 
-const EACH_ONCE = { fewest: 2, stopped: ["etcd-2", "etcd-1", "etcd-0"] };
+const EACH_ONCE = { fewest: 2, stopped: ["etcd-0", "etcd-1", "etcd-2"] };
+/** The order of the restarts depends on which member leads. */
+const sorted = (run: typeof EACH_ONCE) => ({ ...run, stopped: run.stopped.toSorted() });
 const GRACE_PERIOD = "kubectl get pod etcd-0 -o jsonpath={.spec.terminationGracePeriodSeconds}";
 const VOLUMES = `kubectl get pvc data-etcd-{0..2} \\
   -o jsonpath='{range .items[*]}{.spec.volumeName}={.spec.resources.requests.storage} {end}'`;
@@ -49,12 +51,12 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasLastRelease())("an installatio
       const volumes = await release.run(VOLUMES);
       expect(volumes).toMatch(/^(\S+=16Gi ?){3}$/);
       const upgraded = await release.underWrites(() => release.complete(script, { TAG: "latest" }));
-      expect([upgraded, await release.images()]).toEqual([EACH_ONCE, ["etcdx:latest"]]);
+      expect([sorted(upgraded), await release.images()]).toEqual([EACH_ONCE, ["etcdx:latest"]]);
       expect(await release.run(VOLUMES)).toBe(volumes);
       expect(await release.run(GRACE_PERIOD)).toBe("600");
       expect(await release.run("helm get notes etcd")).toContain("global.storageClass is ignored");
       const back = () => release.complete(`${rollback}`, { REVISION: 1 });
-      expect(await release.underWrites(back)).toEqual(EACH_ONCE);
+      expect(sorted(await release.underWrites(back))).toEqual(EACH_ONCE);
       expect(await release.images()).toEqual([`etcdx:${commit}`]);
     },
   );
